@@ -40,6 +40,14 @@ class Control(Enum):
     code runs on Quorate's event loop, so Quorate can also crash a step halfway and overlap steps.
     With PROCESS_NETWORK, the code runs in processes of its own, and the adapter passes on their
     messages. With CLIENT_ONLY, the adapter only sends requests, and the system does the rest.
+
+    With SCHEDULED, a step ends when `apply` has returned and the code has nothing to do until a
+    timer fires. If the state is not right by then, Quorate waits for up to 2 s of simulated time.
+    An `apply` that waits for ever counts as a refusal.
+
+    With any other control, the code runs in real time, and a step that takes more than ten seconds
+    makes the result inconclusive. With CLIENT_ONLY, Quorate cannot choose the system's inner steps,
+    or confirm a counterexample that loops.
     """
 
     IN_PROCESS = "in_process"
@@ -62,7 +70,14 @@ class NondeterministicStep(Exception):
 
 
 class Session(Protocol):
-    """One run of the implementation."""
+    """One run of the implementation.
+
+    For each `@process` of the spec, a session with `Control.SCHEDULED` has an `async def` with the
+    same name and parameters. For a step of the process, Quorate lets that code run from `await` to
+    `await`, until the state agrees with the spec's next one. The stage `overlaps` also lets all
+    processes run freely. `project` need not report their local variables, and `apply` is needed
+    only for other actions.
+    """
 
     def apply(self, label: Label, before: Named, after: Named) -> object:
         """Make the implementation take the step that leads the spec from `before` to `after`.
@@ -140,7 +155,10 @@ class TornStep:
 
 @runtime_checkable
 class ReportsTornSteps(Protocol, metaclass=_DuckTyped):
-    """A session that knows the order in which its code writes and sends."""
+    """A session that knows the order in which its code writes and sends.
+
+    With `Control.SCHEDULED`, `tears` is not called, since Quorate really interrupts the steps.
+    """
 
     def tears(self, crashes: Collection[Label]) -> Iterable[TornStep]:
         """Describe each way in which a crash could have interrupted the last step.
@@ -176,6 +194,8 @@ class ReportsQuiescence(Protocol, metaclass=_DuckTyped):
 
     After each step, and once at the start, Quorate calls `quiet` until it returns True. Only then
     does Quorate call `project`. The session's tasks keep running during that wait.
+
+    With `quiet`, a request counts as answered only if `apply` returns a result.
     """
 
     def quiet(self) -> bool:
@@ -187,6 +207,7 @@ class ForkableSession(Protocol, metaclass=_DuckTyped):
     """A session that can be copied, so that many steps can be tried from one state.
 
     Without `fork`, Quorate reaches that state again by starting a new session and repeating steps.
+    With `Control.SCHEDULED`, it always does.
     """
 
     def fork(self) -> Session:
@@ -224,6 +245,10 @@ class Adapter(Protocol):
 
         For a parameter such as `servers: Nodes`, `parameters` has only the number of nodes. To get
         the nodes themselves, give the session a method `begin`.
+
+        For a TLA+ module, it has only the constants that the instance sets, those in `grow`, and
+        those that the configuration assigns with `=`. Numbers and Booleans come as they are, a set
+        of model values as its size, and any other value as text.
         """
 
 
@@ -266,6 +291,15 @@ class AutomaticAdapter(Protocol, metaclass=_DuckTyped):
 
         If the spec calls such an action fair and it stays enabled, the code must take it without
         a call of `apply`, each time. `apply` still has to take these steps when it is asked to.
+
+        Without this attribute, they are the steps of a `System` that have called `fire`, and have
+        used neither `calls` nor `advance`. Background work always counts. Only a step whose effect
+        `project` shows can be demanded, and strong fairness counts as weak.
+
+        The attribute also says that the code's timers are meant to fire as they are. Without it, a
+        broken claim or an exception as time passes is only a doubt if the adapter may keep the
+        spec's clock by itself: if it is no `System`, has `plays`, calls `advance`, or has an action
+        that has not run.
         """
 
 
@@ -292,6 +326,11 @@ class KeyedAdapter(Protocol, metaclass=_DuckTyped):
 
         Crashes, restarts and partitions always do. A `System` then uses `current_key`, and a
         session needs the method `select_key`.
+
+        Any other step must leave the other keys as they are. After a shared step, each key has
+        either taken it or stayed, and at least one has taken it. A shared step is taken only when
+        the spec allows it for every key. So if it just leaves some keys alone, write its condition
+        with `if` instead of `require`.
         """
 
 
@@ -301,7 +340,10 @@ class ConcurrentAdapter(Protocol, metaclass=_DuckTyped):
 
     @property
     def concurrent(self) -> bool:
-        """True if two steps of one node may overlap. Without it, such a race is only a doubt."""
+        """True if two steps of one node may overlap. Without it, such a race is only a doubt.
+
+        Even with False, a step may begin once the one before it has answered its request.
+        """
 
 
 @runtime_checkable

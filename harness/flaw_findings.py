@@ -15,7 +15,18 @@ if TYPE_CHECKING:  # Every command loads this module, and few need the rules.
 
 
 class FlawEvidence(Enum):
-    """The behaviour of the code where the adapter tells the designs apart."""
+    """The behaviour of the code where the adapter tells the designs apart.
+
+    Its value is the `evidence` in the JSON of a replay.
+
+    - FLAWED: the code does what the flaw does, so it has the mistake.
+    - CORRECT: it does what the correct design does, and passes the rest of the trace.
+    - NEITHER: it does a third thing.
+    - LEFT_EARLIER: it has left the trace before that step.
+    - NOT_SHOWN: the adapter shows no such step, or has taken it without the code.
+    - ASSUMED: the trace says nothing about the code, as when the flaw acts only in actions that the
+      adapter `plays`, or the trace needs a step that breaks a `trusted` guard.
+    """
 
     FLAWED = "flawed"
     CORRECT = "correct"

@@ -20,6 +20,9 @@ class Host:
     The host owns the tasks, threads, timers, sockets, files and database connections that this
     code starts or opens. Two `Host` objects with the same name are the same host, and the name
     may be a node of the spec. Without `Control.SCHEDULED`, a host does nothing.
+
+    If one host calls another's code directly, put that call inside a second `with`. If a session
+    has no `Host`, Quorate guesses which objects are the node, and prints its guess.
     """
 
     def __init__(self, name: object) -> None:

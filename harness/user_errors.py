@@ -103,6 +103,9 @@ def raised_by_code(error: BaseException, adapter: AnyAdapter) -> bool:
 
     The innermost frame that belongs to either decides, so a library counts for its caller, a call
     with wrong arguments for the side that makes it, and a callback for the side that defines it.
+
+    A module that imports from `quorate.harness` is the adapter's. So the module of a fake needs
+    such an import, or its exceptions are blamed on the code.
     """
     if isinstance(error, RemoteException):
         return error.by_code

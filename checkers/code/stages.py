@@ -67,7 +67,11 @@ def shrinking(steps: int) -> str:
 
 @dataclass(frozen=True)
 class CampaignCounts:
-    """The amounts of work. That of a stage is divided among the instances; 0 skips the stage."""
+    """The amounts of work. That of a stage is divided among the instances; 0 skips the stage.
+
+    A default for crashes or schedules comes on top of the plan. A number that the user gives
+    includes the plan, so a small one cuts it short.
+    """
 
     states: int = 5_000
     """The most states of an instance that counts as small."""

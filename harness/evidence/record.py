@@ -2,6 +2,9 @@
 
 All probes are armed when a step begins, and disarmed at the first line of the code that may change
 something. So a step pays for one or two of them.
+
+Lines that `project` runs count as run, but for no step. Those that a sleeping loop runs in each
+turn, as a heartbeat does, count only for timeouts and internal steps.
 """
 
 from __future__ import annotations

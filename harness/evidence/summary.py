@@ -85,7 +85,13 @@ class ActionEvidence:
 
 @dataclass(frozen=True)
 class Evidence:
-    """The lines and actions that a test has run. `unseen` says why lines could not be seen."""
+    """The lines and actions that a test has run. `unseen` says why lines could not be seen.
+
+    Only statements inside functions count, and none of the spec, the adapter or an installed
+    library. A line that ran only before the test, as on import, counts as missed. So the figures
+    differ from those of coverage.py. Code in the adapter's own file cannot be told from the
+    adapter.
+    """
 
     files: tuple[FileLines, ...] = ()
     actions: tuple[ActionEvidence, ...] = ()

@@ -39,13 +39,28 @@ class System(LayeredAdapter):
 
     A method has the action's name, or that name in snake case. It takes any of the action's
     parameters, as plain values, and returns the code's result.
+
+    A method may also take `choices`, the results of the step's `choose` calls, and must then give
+    that very outcome. It may take `payload`, that of the step's message. A method `deliver` serves
+    every delivery that has no method of its own. If an action's name is taken, add an underscore.
+
+    An action needs no method if it is background work, crashes or restarts a host, loses or
+    duplicates a message of a `Network`, delivers intercepted bytes, or is in `plays`. If a crash or
+    a restart has a method, that runs after the host has stopped and before it starts again.
+
+    A request has been answered when its method returns. Any other step, and one that has called
+    `spawn`, goes on until only held timers and open calls are left.
     """
 
     control = Control.SCHEDULED
     refusals: ClassVar[tuple[type[Exception], ...]] = ()
-    """The exceptions with which the code refuses a step."""
+    """The exceptions with which the code refuses a step, other than a crash or a restart."""
     max_latency: ClassVar[float] = 0.05
-    """The seconds up to which a timer is a delay within a step. A longer one waits for `fire`."""
+    """The seconds up to which a timer is a delay within a step. A longer one waits for `fire`.
+
+    It is held only once no method of the adapter is running, so a method that awaits a long sleep
+    gets through it. Lower this number for a background loop that polls faster.
+    """
     parameters: dict[str, Any]
     """The spec's parameters or constants. A set of nodes is a list of names."""
     initial: dict[str, Any]
@@ -71,7 +86,17 @@ class System(LayeredAdapter):
         """Make what outlasts crashes, such as a fake database. The hosts start afterwards."""
 
     def project(self) -> Any:
-        """Return the code's state as plain values, under the names of the spec's variables."""
+        """Return the code's state as plain values, under the names of the spec's variables.
+
+        Only these variables are compared. A value may have any form that fits the declared type: a
+        name for a node or a member of an enum, a list for a set, and a dict, a tuple or a dataclass
+        for a record, whose further fields are left out. In a union, a dataclass stands for the
+        variant with its name. The same goes for messages and results.
+
+        Quorate adds the variables of each `Network`, and `up` and `crashes` of `CrashRestart`. It
+        cannot tell the code's state from a copy that the adapter keeps. Such a copy is right
+        whatever the code does, so read the code's own state where you can.
+        """
         return {}
 
     def teardown(self) -> Any:
@@ -83,6 +108,10 @@ class System(LayeredAdapter):
         Give the host, or a method of it that has set the timer or that the timer calls. The time
         limit of an open call is left to `time_out`. With `may_do_nothing`, the code may wake and
         find that an overlapping step has taken its reason to act.
+
+        The step must do just what one round of the code's loop does; otherwise use `background`. If
+        a host has several kinds of timers, give a method: in an overlap, Quorate cannot always tell
+        which of them another step is waiting for.
         """
         note_in_step(Fact.FIRED)
         host = host_behind(target)

@@ -98,7 +98,11 @@ class Call:
         self.has_run = True
 
     async def answer(self) -> None:
-        """Give the caller the callee's result or exception. It runs first, unless it has run."""
+        """Give the caller the callee's result or exception. It runs first, unless it has run.
+
+        So if the spec allows the answer only after a step for the callee's work, list the answer's
+        action in `trusted`.
+        """
         self._require_open()
         self._is_answering = True
         try:
@@ -116,7 +120,11 @@ class Call:
             self._answer.set_exception(self._error)
 
     def fail(self, error: Exception | None = None) -> None:
-        """Raise an exception in the caller, by default a `ConnectionError`."""
+        """Raise an exception in the caller, by default a `ConnectionError`.
+
+        A blocking call has no time limit of asyncio. To time it out, fail it with the exception of
+        your client library.
+        """
         self._require_open()
         self._answer.set_exception(error or ConnectionError(f"{self} has failed"))
 
@@ -175,11 +183,17 @@ class Calls:
         self._made: list[Call] = []
 
     def stub(self, target: T) -> T:
-        """An object to give to the code in place of a host or a fake. Its calls stay open."""
+        """An object to give to the code in place of a host or a fake. Its calls stay open.
+
+        A call returns a coroutine, except in a thread without an event loop, where it blocks.
+        """
         return cast(T, _Stub(self, target))
 
     def all(self, target: object, method: str = "", where: Condition | None = None) -> list[Call]:
-        """The calls so far, oldest first. Select by a `method`, and by arguments with `where`."""
+        """The calls so far, oldest first. Select by a `method`, and by arguments with `where`.
+
+        `where` gets the arguments of a call, as in `lambda order: order == wanted`.
+        """
         note_in_step(Fact.USED_CALLS)
         calls = [x for x in self._made if x.target is target and method in ("", x.method)]
         return [x for x in calls if where is None or where(*x.args, **x.options)]

@@ -98,6 +98,15 @@ def host(
     Quorate calls the method at the beginning of a run, and again for each restart. It may take
     `name`, and `folder`, a `Path` that outlasts crashes. With `each`, there is one host for every
     member of that set of the spec. `crash` and `restart` name the actions that concern the host.
+
+    A crash or a restart that no host names concerns the hosts that name no action: those with
+    `each` if the step has arguments, and else the only one without `each`. The first argument that
+    is a host's name selects that host.
+
+    The adapter's attribute stands for the host's present object, and is false while the host is
+    down. Its methods run inside the host, but those of an object behind it do not, as in
+    `self.shop.store.save()`. A call of a host that is down raises a `ConnectionRefusedError`, which
+    refuses the step unless the code handles it.
     """
 
     def declare(start: Callable[..., Any]) -> HostDeclaration[Any]:

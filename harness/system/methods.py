@@ -22,6 +22,12 @@ def background(*actions: str) -> Callable[[F], F]:
 
     The code may take those actions at any time, and any number of them at once. The method usually
     calls `fire`, and may take the parameters that all of the actions have.
+
+    It is called for up to twelve rounds, until the state changes. Where the spec allows none of the
+    actions, a round must change nothing.
+
+    You can also list the second half of a request, or the work of a start. If the spec has `finish`
+    and `claim`, and `claim` is listed, a worker may do both in one call.
     """
     if not actions or not all(isinstance(action, str) for action in actions):
         raise UsageError('`@background` needs the names of actions, as in `@background("retry")`')

@@ -48,6 +48,17 @@ class Network:
 
     The variable is a set, a sequence or a bag, or a map of those, as `self.inbox[to]` is. Give
     `bag=True` for a bag in a TLA+ module, whose empty value looks like a sequence.
+
+    The variable must be empty at first, since only the code adds messages. A message leaves when a
+    step of the spec removes it. A step that is no fault is refused if the code has not sent its
+    message. In a set, a message that is sent again replaces the earlier payload.
+
+    For code with its own sockets, give the adapter a method `intercept(sender, to, data)`. It gets
+    the names of two hosts, and each datagram or write that passes between them. If it gives that
+    very `data` to `send` as the payload, the bytes arrive when the spec delivers the message, over
+    a new connection if theirs has ended. Other bytes, such as a heartbeat that the spec lacks,
+    arrive at once. If `data` is not yet a whole message, raise `EOFError`, and it comes again with
+    the next write appended.
     """
 
     def __init__(self, *, bag: bool = False) -> None:

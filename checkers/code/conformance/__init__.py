@@ -10,6 +10,11 @@ A stage proposes runs, and `runner/` takes them. The transitions note the code's
 `../roles/` tells the network and the downtime of a spec from its behaviour.
 
 `conform`, `ci`, `report` and `check_code` all enter through `api/running/conform.py`.
+
+If a planned run fails, `runner/following.py` takes it again, to see whether the code has only
+chosen another outcome that the spec allows. From then on the code is followed:
+`transitions/exploring.py` finds the states that it reaches, and the later stages begin in those
+(`reach.py`). Code with background work is followed from the start.
 """
 
 from __future__ import annotations
@@ -68,9 +73,9 @@ def conform(
     States are compared after each step. Each run is one session. If a step fails, the rest of its
     run is covered by other routes where possible. If all agree and the adapter is `SCHEDULED`,
     nodes then crash inside steps, and steps overlap in that many `schedules`; `seed` decides where.
-    Last come random runs in larger instances of the spec. The trace of a divergence has the sizes
-    in `meta.parameters`. `stages` selects among `transitions`, `larger`, `crashes`, `overlaps` and
-    `guards`.
+    Then come random runs in larger instances of the spec, and last the steps that it forbids. The
+    trace of a divergence has the sizes in `meta.parameters`. `stages` selects among `transitions`,
+    `larger`, `crashes`, `overlaps` and `guards`.
 
     `flaws` are enabled in the implementation (None: those of the instance). With `beyond`, each
     step that the spec forbids in a state, except the environment's, is tried on a copy of the

@@ -4,6 +4,9 @@ A relay may publish one row in a round, or ten, and a worker may claim a job as 
 finished the last. So the state after each section must come from the one before it by any number of
 background actions. A step that was asked for may take several sections. It ends at the first gap in
 which it has had its effect, and what follows is background work.
+
+A state is left out while the code holds a lock or has an open transaction, since only a crash could
+show it.
 """
 
 from __future__ import annotations

@@ -1,4 +1,9 @@
-"""Tells the guards that are up to the code from those that describe its world."""
+"""Tells the guards that are up to the code from those that describe its world.
+
+No message is made up. So a guard that waits for one, or only routes it by its type or its receiver,
+is not tested. A guard on the content, such as `message.granted`, is tested only if the step has the
+message as an argument or takes it out of the network, and no other step would accept that message.
+"""
 
 from __future__ import annotations
 

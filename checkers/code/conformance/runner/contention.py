@@ -1,4 +1,11 @@
-"""Reads from the log of the servers how a step has fared beside others."""
+"""Reads from the log of the servers how a step has fared beside others.
+
+A step *aborts on contention* if it meets another at the server and commits nothing, as with `SKIP
+LOCKED`, a failed `NOWAIT` or `WATCH`, a deadlock or a serialization failure. It counts as not taken
+if it raises `StepRefused`, or returns a word of its own such as "busy". A request that returns
+nothing, or the spec's result for a success, has claimed to have done its work. A worker that skips
+a locked row and handles the next has taken a step, so its spec must `choose` the row.
+"""
 
 from __future__ import annotations
 

@@ -3,6 +3,10 @@
 In each round, all timers fire that were pending at its start. If a heartbeat keeps a distant timer
 out of reach, the clock leaps there. Right code may rely on its heartbeat, so whatever goes wrong
 after a leap proves no mistake. A patient run puts off its leaps.
+
+The code fails if a claim is false in a state that the spec lacks, if a task or a thread dies of a
+programming error, or if it never takes a fair step that it owes. A state that the spec merely does
+not explain is a doubt, and so is any other exception.
 """
 
 from __future__ import annotations
