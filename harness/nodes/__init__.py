@@ -7,6 +7,11 @@ A reaction can leave work under way, such as a write to the disk, and `run.py` k
 the timers. In a `SocketNode`, `sockets/work.py` makes such work by holding a thread. The monitor
 skips the reports of a busy node, and `checkers/code/nodes/claims/half_done.py` confirms a broken
 claim with those reports included.
+
+A node is busy while it has such work, and from a failed write until its next crash. Pieces of work
+can end in any order, and a crash drops them. The claims that read a busy node's variables wait, and
+an action property that reads them is not judged on the steps that others take meanwhile. Its
+messages and answers count at once, so it must not lose what it has acknowledged.
 """
 
 from typing import TYPE_CHECKING

@@ -17,7 +17,15 @@ from .events import ClientAnswer, Cluster, ClusterSetup, NodeSystem, Request
 
 
 class ClientRequest:
-    """A client's request: an `action` of the spec with its `arguments`, or `read`."""
+    """A client's request: an `action` of the spec with its `arguments`, or `read`.
+
+    The arguments are random. If the action has parameters that name hosts, the request goes to the
+    first of them, and arrives without that parameter.
+
+    Only the first answer counts. A request without an answer may take effect at any later time, but
+    only once. So if followers pass requests on over a network that copies messages, the leader has
+    to detect the copies.
+    """
 
     def __init__(self, request: Request, on_answer: Callable[[ClientAnswer], None]) -> None:
         self.id = request.id
@@ -35,10 +43,18 @@ class ClientRequest:
 
 
 class FreeNode:
-    """One life of a node. Quorate makes a new object for each start, and sets these attributes."""
+    """One life of a node. Extend `PlainNode` or `SocketNode`, and write the three methods below.
+
+    Each time a node starts, Quorate makes a new object without arguments, and sets its attributes.
+
+    An exception that the node does not catch is a panic, which fails the test. If it points to a
+    mistake in your subclass itself, such as a failed import or an undefined name, the result is an
+    error that names the line. It is also an error if one event takes over 20 seconds of real time.
+    """
 
     options: ClassVar[Mapping[str, object]] = {}
-    """The options of the cluster, such as `{"tick": 10}`."""
+    """The options of the cluster, such as `{"tick": 10}`. They replace those under `[nodes]` in the
+    manifest, except that `skip` adds to its list."""
     name: str
     """The name that the spec has for this node, such as `server1`."""
     number: int

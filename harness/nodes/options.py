@@ -38,12 +38,19 @@ class NodeOptions:
     fresh: tuple[str, ...] = ()
     """The node sets that only name payloads, so that each request can have a new member."""
     answers: str | None = None
-    """The model of the answers: `register`, `counter`, `spec`, or `none` to judge none. The default
-    is `spec` if a request of the spec returns a result."""
+    """The model in which the answers must be linearizable: `register`, `counter`, `spec`, or `none`
+    to judge none. With `register`, a request writes its last argument, or else its id, and with
+    `counter` it adds 1. Both add the request `read`, which returns the latest value (null at first)
+    or the count. The default is `spec` if a request of the spec returns a result."""
     needs: tuple[str, ...] = ()
-    """The guarantees of the network: `order`, `no_copies`, `no_loss` and `bounded_delay`."""
+    """The guarantees of the network. With `order`, no message overtakes another between the same
+    two nodes, though TCP and UDP each have their own order. With `no_copies`, none arrives twice.
+    With `no_loss`, there are no partitions, and a message is lost only if its receiver is down or a
+    crash breaks its connection. With `bounded_delay`, a message takes at most an eighth of
+    `timeout`, all clocks agree, and work takes no time."""
     connections: bool = False
-    """True if messages travel in order over connections, whose ends are told when they break."""
+    """True if messages arrive once and in order until their connection breaks. Both ends are then
+    told, and the next message opens a new one."""
     leases: bool = False
     """True if safety depends on clocks that run at the same rate."""
     restarts: bool | None = None
@@ -52,9 +59,13 @@ class NodeOptions:
     """False if a crash is only `kill -9`. By default, a `SocketNode` or a program also loses
     unsynced writes."""
     failing_writes: bool = False
-    """True to let a write or a sync fail. The node may stop then, but must not acknowledge."""
+    """True to let a write or a sync fail, as on a full disk. The node may stop then, which counts
+    as a crash, but must not acknowledge what it has not stored. A program needs files and
+    `power_loss` for this, since its key `store` cannot fail."""
     lasting_partitions: bool = False
-    """True if a connected majority has to make progress while some links stay cut."""
+    """True if a connected majority has to make progress while some links stay cut, perhaps in one
+    direction only. Raft needs CheckQuorum for that. It does not go with `no_loss` or with
+    `administrative` requests."""
     slow_work: bool = True
     """False if the work that a node hands over, such as a write to its disk, never takes time."""
     reimport: tuple[str, ...] = ()
@@ -66,11 +77,13 @@ class NodeOptions:
     tick: float | None = None
     """The milliseconds between two ticks, for nodes that count ticks."""
     timeout: float | None = None
-    """The milliseconds of a typical time-out, to which faults are scaled. By default, measured."""
+    """The milliseconds of a typical time-out, to which faults are scaled. By default, it is
+    measured on an undisturbed cluster. Set it if runs end before much has happened."""
     first_number: int = 1
     """The number of the first node, for code that calls nodes by numbers."""
     skip: tuple[str, ...] = ()
-    """The claims and witnesses that do not apply to this design. The result names them."""
+    """The claims, witnesses and scenarios that do not apply to this design. The result names
+    them."""
     reports: tuple[str, ...] | None = None
     """The variables that the nodes report. A first report that lacks one is an error, and so is
     any other key. By default, they may report any."""

@@ -40,7 +40,13 @@ from .panics import glue_error, is_glue_mistake, panic_text
 
 
 class PlainNode(FreeNode):
-    """A node that gets its messages and time-outs as calls, and sends with `send`."""
+    """A node that gets its messages and time-outs as calls, and sends with `send`.
+
+    Write `receive`, and `timeout` if the node sets timers. No method may be async. A crash can come
+    before any `send` or `store`, and the node then keeps only what it has stored. The module
+    `random` follows the run's seed, but `time` and files are real, so use `now` and `store`
+    instead.
+    """
 
     now: float
     """The node's clock, in milliseconds."""
@@ -64,7 +70,7 @@ class PlainNode(FreeNode):
         """Tell the node that its connection to a peer has broken, with the option `connections`."""
 
     def send(self, to: str, message: object) -> None:
-        """Send any object to the node with a name."""
+        """Send a deep copy of any object to the node with that name."""
         if to not in self._cluster.setup.nodes:
             raise unknown("node in `send`", str(to), self._cluster.setup.nodes)
         if self._cluster.passes_point():
@@ -77,7 +83,10 @@ class PlainNode(FreeNode):
         self._cluster.reaction.timers[timer] = milliseconds
 
     def store(self, value: object) -> None:
-        """Replace the node's durable state. A crash can come between a `send` and this call."""
+        """Replace the node's durable state. A crash can come between a `send` and this call.
+
+        With the option `failing_writes`, it sometimes raises OSError.
+        """
         cluster = self._cluster
         if not cluster.passes_point():
             return
@@ -86,7 +95,11 @@ class PlainNode(FreeNode):
         cluster.disks[self.name] = copied(value)
 
     def work(self, then: Callable[[], object]) -> None:
-        """Begin work that may take time, such as a write. `then` is called when it has ended."""
+        """Begin work that may take time, such as a write. `then` is called when it has ended.
+
+        Other events can arrive meanwhile, and a crash drops the work. For a slow write, call
+        `store` in `then`.
+        """
         if not callable(then) or inspect.iscoroutinefunction(then):
             raise UsageError(f"`work` takes a plain function, not {brief(repr(then))}")
         self._cluster.begin_work(then)

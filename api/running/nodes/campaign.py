@@ -1,4 +1,10 @@
-"""Runs the campaign on free nodes: in their usual cluster, and in those that some traces need."""
+"""Runs the campaign on free nodes: in their usual cluster, and in those that some traces need.
+
+Failures that were saved for this code run first. The runs go on after a failure, to find those of
+other claims, unless `--fail-fast` is given. A cluster of another size is tried only if the user has
+not set the size. The spec's bounds restrict no run. A flaw is handed to the code, which may have a
+switch for it, while the claims stay those of the correct spec.
+"""
 
 from __future__ import annotations
 

@@ -1,4 +1,14 @@
-"""Steers free nodes along a trace, or repeats a saved failure, and says what that has shown."""
+"""Steers free nodes along a trace, or repeats a saved failure, and says what that has shown.
+
+A spec's trace has the status 0 if it is reproduced, which means that its claim breaks in the code's
+own state. With `--fixed`, and always for a saved failure, any failure has the status 1 instead.
+
+Code that does not fail is cleared only if it was led to the step at which the mistake would show
+(`deciding_step`). Otherwise the trace is "not judged", with the doubt `uncleared_trace`. Even "not
+reproduced" does not show that the code lacks the mistake, since another run may lead to it. A saved
+failure that passes is inconclusive if the code has its own randomness, or if its claim is no longer
+judged.
+"""
 
 from __future__ import annotations
 

@@ -69,6 +69,11 @@ def check_history(
 
     Transactions need no model. `isolation` names their level, such as `"serializable"`, and the
     result then also has `anomalies` and `satisfied`.
+
+    A register, a queue or a growing set takes O(n log n) time if no value is written twice and no
+    two events have the same time. Most other histories need a search, which can be exponential in
+    the number of overlapping and open operations. With `sequential`, only the order of each process
+    counts. Keys then depend on each other, so the check can be much slower.
     """
     chosen = model_of(model, initial)
     source = history.events if isinstance(history, Recorder) else history

@@ -1,4 +1,17 @@
-"""Finds the role of each field of a history's events, and names the fields that have none."""
+"""Finds the role of each field of a history's events, and names the fields that have none.
+
+A role goes to the first of its `USUAL_NAMES` whose values fit. Case and separators do not count,
+nor do endings such as those of `op_name` and `time_ns`. `--field` can name any other:
+`key=table,id` makes one key of two fields, `value=old,new` makes a list of those that are not null,
+and `f=request.verb` reads a field within a map.
+
+If no event has the type `invoke`, and there are times of call and return, each record is a whole
+operation. Its answer is the `result`, or the `value` in a file without results. Without a type, its
+outcome is `info` if it has an error or no time of return, and otherwise `ok`. If no field names
+processes, such records are independent, while separate events are all one client's.
+
+Events of the process `nemesis` are faults, which change no verdict.
+"""
 
 from __future__ import annotations
 

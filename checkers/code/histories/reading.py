@@ -62,6 +62,10 @@ def read_history(
     """Fill a history from a file, the files of one run, or stdin for `-`.
 
     Raises UsageError, LimitReached.
+
+    The files of one run must name their fields alike, and are merged by time unless `order` is
+    `lines`. A process is taken to be the same in all of them, as long as its calls and answers fit
+    together. If each file is one client, ignore the field `process`.
     """
     files = [file] if isinstance(file, str | PathLike) else file
     names = ["stdin" if one == "-" else fspath(one) for one in files]
@@ -327,7 +331,10 @@ def _column_names(header: list[str]) -> list[str]:
 
 @lru_cache(maxsize=4096)
 def _cell(text: str) -> Any:
-    """The value of a cell: JSON, a list of EDN, or else text, as is a number that would change."""
+    """The value of a cell: JSON, a list of EDN, or else text, as is a number that would change.
+
+    So `1.50` stays text, and the text `1` is written with quotes, which CSV doubles.
+    """
     if text in _CELLS:
         return _CELLS[text]
     with suppress(ValueError, RecursionError):

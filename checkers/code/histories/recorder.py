@@ -80,7 +80,10 @@ class Recorder:
     def call(
         self, f: str, value: Any = None, *, key: Any = None, node: Any = None
     ) -> Iterator[PendingCall]:
-        """Record the operation that the block carries out. The block may `await`."""
+        """Record the operation that the block carries out. The block may `await`.
+
+        For example: `with recorder.call("get", key="a") as call: call.result = client["a"]`.
+        """
         owner = _owner()
         made = PendingCall(node=node)
         with self._lock:
@@ -108,6 +111,9 @@ class Recorder:
         several. With `keyed`, the first is the key. Keyword arguments count if they are required,
         or named `key` or `value`. A call that returns a future ends when the future does.
         `on_node` names the node that the client talks to.
+
+        The stand-in supports neither `with` nor subscripts. Record those, and answers that need
+        unpacking, with `call`.
         """
         for name in names:
             if not callable(getattr(client, name, None)):

@@ -112,7 +112,12 @@ def _advice(one: Operation, answers: Allowed) -> str:
 
 
 class ClientAnswers:
-    """The numbers and response objects that real clients return where a model has true or null."""
+    """The numbers and response objects that real clients return where a model has true or null.
+
+    0 and 1 may be read as false and true, as for Redis. A revision number or a recorded response
+    can count as "done", with a doubt that it was not compared. If a store's deletes always answer
+    true or 1, record null, since true says that the key was there.
+    """
 
     def __init__(
         self,

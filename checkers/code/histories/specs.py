@@ -48,7 +48,19 @@ _COST = 600
 
 
 class SpecModel(SequentialModel):
-    """A spec with its parameters and flaws. Its `unlogged` actions may happen at any time."""
+    """A spec with its parameters and flaws. Its `unlogged` actions may happen at any time.
+
+    An event's `value` is the action's one argument, or a list or a map of several. A parameter
+    `key` takes the event's key. If no action has one, each key is an instance of its own. A
+    parameter `process`, or a first node that the value lacks, takes the event's process. A value
+    that names no node of the spec takes an unused one, in an answer only if the return type is
+    declared.
+
+    The action's result is compared with the answer. An operation cannot take effect where a
+    `require` is false, and any outcome of a `choose` may explain it. `within` and invariants are
+    ignored. If an action fails or leaves a declared bound in some order, and no other order fits,
+    the history is not decided.
+    """
 
     initial = _START
 

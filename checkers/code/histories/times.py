@@ -1,4 +1,9 @@
-"""The times of events: how they are written, and the order that they give."""
+"""The times of events: how they are written, and the order that they give.
+
+A time is a number in any unit, an ISO 8601 date, or a time or duration as Go prints it. An
+operation precedes another if it was answered at an earlier time than the other was called, or if
+one process called the other after its answer. The lines need not be sorted.
+"""
 
 from __future__ import annotations
 

@@ -2,6 +2,9 @@
 
 The first batch runs in this process. Each later one depends only on it and on its own number, so
 it does not matter which worker takes it.
+
+If workers seem to disturb each other, as through a fixed file or port, this process takes the
+remaining runs.
 """
 
 from __future__ import annotations

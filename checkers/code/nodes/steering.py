@@ -3,6 +3,12 @@
 Messages are opaque, and the code may need more of them than the spec, or fewer. So for each step
 the obvious event is tried first, and then further ones, until the node's state has followed.
 Steering only chooses steps. Whatever it chooses, the run is a real one.
+
+Code may merge a step of the spec into others, as when a candidate counts its own vote without a
+message. So a step that the code has followed in no run is passed over if a later step shows that
+the node has caught up, or if it delivers a node's message to itself and changes nothing that is
+reported. So is a step in which the code merely has larger numbers, such as ballots, as long as they
+compare as those of the spec do.
 """
 
 from __future__ import annotations

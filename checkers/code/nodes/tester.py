@@ -188,6 +188,10 @@ class NodeTester:
         """End the faults, and demand progress unless a node stays down. Raises LimitReached.
 
         The `severed` links stay cut. A node restarts if a failed write may have stopped it.
+
+        Messages then arrive promptly, and requests keep coming. The run fails if the spec's rule of
+        progress is not met within at least 200 typical time-outs. It is undecided if 40,000 steps
+        come first.
         """
         monitor = self.monitor
         if any(not x.is_up and name not in self.world.returning for name, x in run.nodes.items()):

@@ -79,6 +79,9 @@ class Workload:
     """Says what clients ask, and judges the answers. Each run makes one, which all clients share.
 
     Only one of its generators runs at a time, so they need no locks.
+
+    Name a subclass in the target or with `--workload`, as `lock.py:Locking`. Each client runs
+    `calls`, and finds the outcome in a `ClientCall` after it has yielded it.
     """
 
     model: str | None = None

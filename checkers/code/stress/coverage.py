@@ -52,7 +52,10 @@ def harmless_faults(target: StressTarget, injected: Sequence[InjectedFault]) -> 
 
 
 def bypassed_links(cluster: ProcessCluster, injected: Sequence[InjectedFault]) -> list[Omission]:
-    """The traffic that was out of the reach of faults, if any were aimed at links between nodes."""
+    """The traffic that was out of the reach of faults, if any were aimed at links between nodes.
+
+    Short connections that go past the proxies can be missed.
+    """
     if len(cluster.nodes) < 2 or not any(one.fault.kind in _BETWEEN_NODES for one in injected):
         return []
     used = (link for link in cluster.network.used if CLIENTS not in link and link[0] != link[1])

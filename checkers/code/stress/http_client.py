@@ -1,4 +1,15 @@
-"""A client that is made of HTTP templates."""
+"""A client that is made of HTTP templates.
+
+In a body, placeholders are written as JSON. The key `port` of `[client]` names the port, by default
+the first, and `refused` there holds for all templates. Redirections with 307 or 308 are followed.
+
+A request with `{sequence}` whose outcome is unknown is sent again to other nodes, with the same
+number. `{session}` is the result of the operation `session`, which a client calls when it first
+needs one, and again after the status 410. Without that operation, it is the client's number.
+
+For a `cas` without `result`, the status 2xx means success if the answer is empty. If `refused` has
+a status below 500, it means success unless the answer is 0 or contains `false`.
+"""
 
 from __future__ import annotations
 

@@ -1,4 +1,8 @@
-"""Refuses addresses other than those of loopback: in a target's texts, and in its Python."""
+"""Refuses addresses other than those of loopback: in a target's texts, and in its Python.
+
+This catches mistakes, and is no sandbox. Nodes are not confined, and neither are a client's own
+threads or its native code.
+"""
 
 from __future__ import annotations
 

@@ -1,4 +1,9 @@
-"""Nodes that speak Maelstrom's protocol: JSON lines on stdin and stdout, which a router carries."""
+"""Nodes that speak Maelstrom's protocol: JSON lines on stdin and stdout, which a router carries.
+
+The nodes are `n0`, `n1` and `n2`, and `--set first_node=1` counts them from `n1`. Each gets `init`,
+and for `broadcast` a grid as its `topology`. They can use the services `lin-kv`, `lin-tso`,
+`seq-kv` and `lww-kv`. Crashes and duplicates happen only if `--faults` names them.
+"""
 
 from __future__ import annotations
 

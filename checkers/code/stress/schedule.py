@@ -29,7 +29,12 @@ _GAP = 1.0  # seconds without a fault that `packed` leaves
 
 @dataclass(frozen=True, kw_only=True)
 class ProcessFaultRates(Faults):
-    """The simulator's faults, and those that need processes. Rates are for each second."""
+    """The simulator's faults, and those that need processes. Rates are for each second.
+
+    A rate is for the whole cluster. `loss`, `slow` and `duplicate` are instead shares of the
+    datagrams or of Maelstrom's messages, and `torn` is a share of the crashes. A partition leaves
+    the clients' links alone, and sometimes one node still reaches both sides.
+    """
 
     RATES: ClassVar[tuple[str, ...]] = (
         *Faults.RATES,

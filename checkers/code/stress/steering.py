@@ -3,6 +3,9 @@
 The links between the nodes are held, and each delivery of the trace opens one. Bytes are opaque and
 timers are real, so traffic is the only sign that a node has followed. To the nodes all this is a
 matter of delays, resets and crashes: whatever steering chooses, the run is a real one.
+
+The nodes' state is not compared with the trace, so a pass does not show that they lack its flaw. A
+violation is real, unless the protocol relies on bounded delays.
 """
 
 from __future__ import annotations

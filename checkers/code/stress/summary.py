@@ -140,7 +140,14 @@ def run_document(outcome: StressRunResult, target: StressTarget) -> dict[str, An
 
 
 def document(found: StressSearchResult, target: StressTarget) -> dict[str, Any]:
-    """A search as JSON data."""
+    """A search as JSON data.
+
+    `start` and `end` bound the time in which clients worked under faults. `successes` has the times
+    of call and answer of each operation that succeeded. `usage` has
+    `[time, resident bytes, bytes of files]` for each node, where event logs do not count, and a
+    node that is down has null as its resident bytes. `fewest` has the faults after shrinking, each
+    with its `label` for `--only`.
+    """
     fewest = {
         "faults": [{"number": x.number, "label": x.label, "text": str(x)} for x in found.faults],
         "minimal": found.minimal,

@@ -53,7 +53,8 @@ class NodeGroup:
     count: int
     command: Sequence[str] | Callable[[NodeClusterView], Sequence[str]]
     ports: Sequence[str] = ()
-    """The names of the ports. A node is up once the first takes connections or datagrams."""
+    """The names of the ports. A node is up once the first takes connections or datagrams. The run
+    keeps them reserved for TCP, so a node has to bind with `SO_REUSEADDR`, as most servers do."""
     files: Mapping[str, str] = field(default_factory=dict)
     environment: Mapping[str, str] = field(default_factory=dict)
     user: str = ""
@@ -187,7 +188,11 @@ class StressTarget:
 
 
 class MethodCallClient:
-    """A client whose methods are the operations."""
+    """A client whose methods are the operations.
+
+    A target names its class as `python = "client.py:Client"` under `[client]`. Each connection
+    makes an object of it from an `Endpoint`. `workloads.py` says what the methods have to return.
+    """
 
     def __init__(self, kind: Callable[[Endpoint], Any], node: Endpoint) -> None:
         self._client = kind(node)

@@ -1,4 +1,13 @@
-"""A node's view of its cluster, with which the templates of a target are filled."""
+"""A node's view of its cluster, with which the templates of a target are filled.
+
+`{n1.raft}` is the proxy to a port of `n1`, and `{db.sql}` that to the node of the kind `db` which
+has this node's number. A node that names itself gets its own port, without a proxy. An argument
+that names a list, such as `{flaw}` or `{setting}`, is repeated for each item.
+`{setting}` gives each parameter as `NAME=VALUE`, and `{target}` is the target's name.
+
+An unknown `{word}` or `{word.word}` is refused, while JSON and `${word}` stay text. If a program
+needs a text that is refused, make it the value of a parameter.
+"""
 
 from __future__ import annotations
 
@@ -31,7 +40,7 @@ class PerNodeTextTemplate:
 
 @dataclass(frozen=True)
 class NodeClusterView:
-    """A node as `viewer` sees it."""
+    """A node as `viewer` sees it. The functions that `command` and `more` name get one."""
 
     name: str
     group: str

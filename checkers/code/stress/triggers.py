@@ -3,6 +3,10 @@
 A node logs a step before anything of it leaves, and the proxies ask here before they pass bytes on.
 So the node's links are held from the event until the fault is on, however busy the machine is.
 To the nodes that is only a delay.
+
+Each line such as `{"event": "Vote"}` is an event. If it has an object `state`, so is a change of
+each variable there. The fault strikes that node or its peers, and a crash can fall before, between
+or after the messages of the step.
 """
 
 from __future__ import annotations

@@ -1,4 +1,15 @@
-"""The built-in workloads. No value is written twice, so that each read names its write."""
+"""The built-in workloads. No value is written twice, so that each read names its write.
+
+A client may give numbers and truth values as text. In `lin-kv`, `read` returns a number, or null
+for an absent key, and the first read of a run must give null. `write`, `broadcast` and `add` return
+`false` if they have not happened. So does `cas`, whose success is `true`, 1, `OK`, or an object or
+list with `true` and no `false`. If a `write` or `cas` answers 0, its outcome is unknown, since some
+stores mean that as success.
+
+`txn(steps)` runs its steps in one transaction, and returns them with the reads filled in. A missing
+key is null or an empty list. After a conflict it returns `false` or raises `Aborted`, and must not
+try again.
+"""
 
 from __future__ import annotations
 

@@ -2,6 +2,9 @@
 
 Events of one node are in the order of the log. Those of different nodes are too, unless clocks or
 times say more: then one comes before the other only where they say so.
+
+With `--order node`, only each node's own order counts, so the spec itself must ensure that nothing
+arrives before it is sent. A log whose clocks contradict causality is invalid.
 """
 
 from __future__ import annotations

@@ -11,6 +11,15 @@ A whole value is written as the table of spellings has it. These forms give a pa
 
 What an event `adds` to a set is there afterwards, and this event has put it there, whether it was
 there before or not: a message that is sent once more.
+
+Log the messages that an event sends with `adds`, so that a wrong one is caught at its sender. It
+can be verified only for a variable or an entry of a map. Elsewhere, such as inside `any_of`, a
+compiled class refuses it, and any other spec takes it for `includes`, with the doubt
+`unverified_addition`. In a bag, each logged element needs a copy of its own. If the spec has a
+built-in network that is a set, allow duplicates with `--set duplicating=true`.
+
+A `dict` has no fixed keys, so a key that its object leaves out must be absent. A compiled spec
+refuses these forms inside a whole `dict`, sequence, set or bag.
 """
 
 from __future__ import annotations

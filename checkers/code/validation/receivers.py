@@ -1,4 +1,9 @@
-"""The field of a message with which an event's `node` is compared."""
+"""The field of a message with which an event's `node` is compared.
+
+It is `to`, unless the manifest lists others as `receivers` under `[roles]`. If the parameters
+supply an action's node, `node` may be any name. But a delivery whose only node is its message's
+receiver cannot be at another node of that set.
+"""
 
 from __future__ import annotations
 

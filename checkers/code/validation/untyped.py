@@ -1,4 +1,8 @@
-"""Patterns for an uncompiled spec. The value that a pattern meets says how to read its JSON."""
+"""Patterns for an uncompiled spec. The value that a pattern meets says how to read its JSON.
+
+Without types, a misspelt member of an enumeration only makes its event impossible, whereas a
+compiled spec refuses the line.
+"""
 
 from __future__ import annotations
 

@@ -25,11 +25,42 @@ from .network import ClusterNetwork
 class SocketNode(FreeNode):
     """A node that runs unmodified, with its own TCP or UDP sockets, timers, threads and files.
 
-    `start` and `request` may be async. `start` may return, or serve for ever.
+    The sockets are in memory, and each node has a virtual clock. After an event, the node runs
+    until all its tasks and threads wait. It may poll a socket, a queue, a lock or the clock without
+    sleeping, but must not spin on a variable. `random` and `os.urandom` follow the run's seed.
+    Datagrams can be lost, delayed and doubled. A TCP connection keeps its order, and can stall or
+    be reset. The test ends with an error if a node uses gRPC, a subprocess, an address beyond
+    loopback, or the server of `postgres_url` or `redis_url`.
+
+    `start` runs in the node's main thread, and may return or serve for ever. Make it async if the
+    code needs a running loop. Requests begin once `state` has returned a dict. An async `request`
+    runs on the node's loop. A plain one runs on the main thread's loop if the node uses that, and
+    otherwise in a thread of its own, where it may block.
+
+    While a node runs, `folder` is the working directory of the whole process, so read a
+    configuration file by its absolute path. The node also has its own folder for `tempfile`. If it
+    writes, renames or removes a file elsewhere through `open`, `os` or `sqlite3`, the test ends
+    with an error. Changes of permissions, owners and times are not stopped.
+
+    A node can crash between two events, and before any send, write, rename, sync or SQLite commit.
+    No `finally` block has an effect then. The crash loses Python's buffers and, unless `power_loss`
+    is false, the latest changes that were not synced. Single writes through `mmap` or by a C
+    library are not seen, so their loss is not tested.
+
+    All nodes share one process, so state in globals or class attributes would leak between them and
+    survive crashes. If a package has such state, set `options = {"reimport": ["myraft"]}`, and
+    import it inside `start`.
+
+    `request` may raise an exception such as "not the leader", which leaves the request unanswered.
+    Python's errors for bugs, such as `AssertionError` and `TypeError`, are panics there too. So is
+    such an error in a task or in a job of a thread pool, if nothing has asked for the result by the
+    end of the event. For other exceptions the code has until the end of the run to ask, and the
+    result otherwise has the doubt `stored_exception`. A `TimeoutError` or an error of a broken
+    connection ends only its task or thread, unless `start` raises it.
     """
 
     address: tuple[str, int]
-    """The host and the port at which this node is to listen."""
+    """The host and the port at which this node is to listen. The next 99 ports are free too."""
     addresses: Mapping[str, tuple[str, int]]
     """The addresses of all nodes, by name."""
     peer_addresses: list[tuple[str, int]]
