@@ -27,6 +27,18 @@ class Spec:
     An instance is one state of one instance of the protocol: `TwoPhaseCommit(rms=3)` is an initial
     state, and calling an action steps it, so a spec can be explored in a debugger as it is.
     Parameters are given by keyword (a node set by its size); state variables may be given too.
+
+    An annotated attribute is a variable, unless it is a parameter, a flaw, a `ClassVar` or `Final`.
+    One like `limit = 3` is a constant if no step changes it. If it is an int, a bool or an
+    enumeration, you can set it like a parameter, so read it as `self.limit`.
+
+    An initial value can use the declarations above it, as in `majority = len(nodes) // 2 + 1`.
+    Python hides those names inside a comprehension and in a subclass, so use a `@start` method
+    there. `__init__(self)` counts as the first start method, and must not call `super().__init__`.
+
+    A failed `assert` or an uncaught `raise` in a step violates the claim `assertions`. If a step
+    raises an exception by accident, even ahead of a guard that is false, or takes ten seconds of
+    CPU time, the verdict is `error`. What a step prints is shown only in a counterexample.
     """
 
     __quorate_spec__ = True

@@ -274,6 +274,19 @@ def plain(value: Value) -> Any:
 
     A model value becomes its name, a set or a sequence a list, and a record or a function a dict.
     A function whose arguments are collections becomes `{"#map": [[argument, result], ...]}`.
+
+    `project` may return these forms, and also the following, which are read by the spec's value in
+    the same place:
+
+    - for a string or a model value, a member of an `Enum` with that value or name;
+    - for an integer, an `IntEnum`, but never `True` for 1;
+    - for a set, a `set`, or a list in any order and with repeats;
+    - for a sequence, a tuple, a `deque`, or a dict with the keys 1 to n, so `{}` is the empty one;
+    - for a record, a dataclass or a named tuple with the same fields;
+    - for a function, a dict whose keys are numbers as strings, or a list if the domain is `0..n`.
+
+    Case and underscores do not count in the name of a member or of a class's field, so `last_term`
+    stands for `lastTerm`.
     """
     match value:
         case Node():

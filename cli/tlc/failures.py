@@ -1,4 +1,37 @@
-"""Reports a failure with TLC's words, trace and exit status."""
+"""Reports a failure with TLC's words, trace and exit status.
+
+The `P` of a `PROPERTY` that is written as `[]P` counts as an invariant, and gives 12. Any other
+form gives 13, even `~<>Q`. For some mistakes, both tools fail, but with different statuses:
+
+| mistake | TLC | Quorate |
+| --- | --- | --- |
+| an error in an operator that TLC has in Java, such as `Head(<<>>)` | mostly 255 | 14, 75 or 76 |
+| an error in a temporal formula, in random runs or under `-continue` | mostly 255 | 14, 75 or 76 |
+| an error in an invariant, in several successors of one state | 14, 75 or 255 | 76 |
+| a step with both a violation and an error | 12 | 12 or 75 |
+| a postcondition without a value | 10 | 255 |
+| a postcondition that is constant and false | 255 | 10 |
+| a `_POSSIBLE` for which random runs meet no witness | 10 | 255 |
+| an invariant with a prime or a temporal operator | 76 | 151 |
+| a claim that is the constant `FALSE` | 151 | 12 or 13 |
+| a `PROPERTY` that is an action | 151 | 255 |
+| wrong syntax or a repeated statement in the configuration | 255 | 151 |
+| a mistake in `-inv` or `-postCondition` | 150 | 151 |
+| a spec whose file is missing | 255 | 150 |
+
+If a search could violate several claims, the first violation that it finds decides the status. TLC
+finds that of an invariant before that of a temporal formula. `TLCSet("exit", TRUE)` may end our
+search later than TLC's, so we may find a violation that TLC misses.
+
+We also judge some specs on which TLC gives up, and may pass them. TLC's status is in brackets:
+
+- a claim that is a tautology (77);
+- a wrong name in a theorem or a proof (150);
+- an unused constant that is replaced with an expression without a value (151);
+- a constant postcondition (255);
+- `[]P` as a conjunct of the specification (255). The states that break `P` are left out, with a
+  warning. That is so even for `~<>Q`, which TLC accepts.
+"""
 
 from __future__ import annotations
 

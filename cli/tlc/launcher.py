@@ -1,4 +1,15 @@
-"""The program behind `bin/java`: serves the tools of TLA+, and hands all else to a real Java."""
+"""The program behind `bin/java`: serves the tools of TLA+, and hands all else to a real Java.
+
+A call with `-debugger` or `-loadTrace` also goes to a real Java, if there is one. The scripts name
+the Python that has written them, so they have to be written again if that moves.
+
+Parsing, checking and the smoke test were tried with the TLA+ extension in code-server 4.114. Its
+symbols, REPL, debugger and export to PDF need a real Java, and it cannot load a trace again. The
+smoke test opens no panel, so its verdict is in the output channel `TLC`.
+
+`quint verify --backend tlc` needs a real Java for Apalache. Its call of TLC was tested, but Quint
+itself was not.
+"""
 
 from __future__ import annotations
 

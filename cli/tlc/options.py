@@ -1,4 +1,20 @@
-"""Reads TLC's arguments. Each is followed, is known to leave the verdict alone, or is refused."""
+"""Reads TLC's arguments. Each is followed, is known to leave the verdict alone, or is refused.
+
+These flags need a remark:
+
+- `-workers` speeds up only compiled code. As in TLC, `num=` of `-simulate` counts the runs of each
+  worker.
+- `-continue` shows every state and step that breaks an invariant or an action property. As in TLC,
+  these leave the status at 0. Random runs also go on after a deadlock, but not after a violation in
+  an initial state.
+- `-coverage` counts no expressions.
+- `-dump` leaves out the states outside a constraint.
+- `-dumpTrace json` writes no counterexample that `-continue` has gone past.
+- `-nowarning` does not hide the warnings about Java overrides or an incomplete verdict.
+- `-Dtlc2.TLC.stopAfter` ends the search with a warning and the status 0. If that leaves an initial
+  state, a temporal formula, a postcondition or a `_POSSIBLE` unchecked, the status is 255.
+- `-debugger nosuspend`, with which VS Code starts its smoke test, runs without a debugger.
+"""
 
 from __future__ import annotations
 

@@ -1,6 +1,9 @@
 """Waits for the result panel of VS Code, which loses all that it is sent while it loads.
 
 The extension sends it the whole result after any line of output, and never once the tool has ended.
+
+A check that the panel shows is recognised by its `.out` file, so the setting
+`tlaplus.tlc.modelChecker.createOutFiles` has to stay on.
 """
 
 from __future__ import annotations

@@ -15,4 +15,10 @@ and `functions/` (inlining). Each rarer construct, such as `try` or `heapq`, is 
 in `extensions/` that is imported when a spec uses it. Without it the construct is refused and runs
 under CPython. No built-in model needs an extension. An analysis keeps its state in a class of its
 own, as in `unit[AliasTable]`, and its facts about syntax under a `SyntaxFact` that it declares.
+
+`translation.py` splits a class into units, which are its actions, claims and initial values.
+`language/syntax/` finds the function of a unit, and rewrites it into fewer forms. `build/` and
+`primitives/` walk it, while `analysis/` follows aliases, effects and the order of sets. `checks/`
+refuses what would notice that values are copies, and `passes/` finishes the IR. The compiler never
+sees a `@process`, which `language/process/` has already turned into actions.
 """

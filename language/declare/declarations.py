@@ -116,17 +116,26 @@ def between(low: int | str, high: int | str) -> IntBounds:
 
     As in `Annotated[int, between(0, "ballots - 1")]`: a string is an expression over the int
     parameters, `len(...)` of the node sets, and `.value` of enumerations whose values are ints.
+
+    A declared size is not enforced on the locals and helpers of a step.
     """
     return IntBounds(low, high)
 
 
 def at_most(count: int | str | None = None, *, copies: int | str = 1) -> SizeBound:
-    """The bounds of a collection: its elements; of a bag the distinct ones, and the copies."""
+    """The bounds of a collection: its elements; of a bag the distinct ones, and the copies.
+
+    Write `Annotated[list[Job], at_most(3)]`, or an expression such as `at_most("len(nodes)")`.
+    """
     return SizeBound(count, copies)
 
 
 def each(value: Any) -> Any:
-    """A map with the same value at every key."""
+    """A map with the same value at every key.
+
+    The keys are the values of their declared type. For `str`, those are all strings that the spec
+    names, and an `int` needs a declared size. For other keys, write a comprehension.
+    """
     return UniformMap(value)
 
 
@@ -141,7 +150,11 @@ def durable(value: T) -> T:
 
 
 def volatile(value: T) -> T:
-    """Mark a variable as lost in a crash: `lose_volatile` sets it back to this initial value."""
+    """Mark a variable as lost in a crash: `lose_volatile` sets it back to this initial value.
+
+    `CrashRestart` resets only the crashed node's entry in a dict whose keys are nodes. For any
+    other variable, call `self.lose_volatile()` in a `@crash` step of your own.
+    """
     return InitialValue(value, Durability.VOLATILE)  # type: ignore[return-value]
 
 
@@ -277,7 +290,13 @@ def is_spec_itself(cls: type) -> bool:
 
 
 def refines(abstract: type) -> Callable[[F], F]:
-    """The method maps this spec's state to a state of `abstract`; each step must be one of its."""
+    """The method maps this spec's state to a state of `abstract`; each step must be one of its.
+
+    If this spec has fairness, it also inherits the abstract spec's liveness properties. With a
+    method `as_queue`, the claim `gets_done` is checked on the mapped state as `as_queue.gets_done`.
+    It keeps its `faults_stop` and `once`, but assumes this spec's fairness. `@always_possible` and
+    `@temporal` are never inherited.
+    """
     if not is_spec(abstract):
         raise UsageError("write @refines(AbstractSpec)")
     return marker(MethodRole("refinement", abstract=abstract))
@@ -375,7 +394,15 @@ def running(run: StepContext) -> contextlib.AbstractContextManager[None]:
 
 
 def require(condition: object, reason: str = "") -> None:
-    """A guard: the action is not enabled unless the condition holds. `reason` is for readers."""
+    """A guard: the action is not enabled unless the condition holds. `reason` is for readers.
+
+    A guard can also supply the values of a parameter that has too many to try. Its form is then
+    `p in ...`, `p == ...`, `low <= p < high`, `self.owner.get(p) == n` or
+    `Vote(n, p) in self.network`. Without one, a `str` takes all strings that the spec names.
+
+    Write the guards first. If a parameter's type is finite, the code ahead of them may run with all
+    its values, such as a message that nobody has sent.
+    """
     if not condition:
         run = _thread.run
         if run.passes_guard is None or not run.passes_guard(sys._getframe(1)):

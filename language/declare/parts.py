@@ -38,6 +38,13 @@ def part(mixin: type[S]) -> S:
 
     After `control = part(UnorderedNetwork[Command])`, steps call `self.control.send(...)`.
     Elsewhere the name is a prefix of parameters, variables, steps and hooks: `control_lossy`.
+
+    A type that names such a parameter needs the prefix too. So with `lives = part(Incarnations)`,
+    write `Annotated[int, between(0, "lives_max_incarnation")]` in place of `Incarnation`.
+
+    A mixin of your own can be a part if it inherits from no other mixin, and never passes `self` to
+    a function. Its methods, and each type that names one of its parameters, must be written inside
+    its class.
     """
     return typing.cast(S, NamedMixin(mixin))
 

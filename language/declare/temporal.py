@@ -43,6 +43,13 @@ def weak_fairness(*steps: Steps, per: str | Iterable[str] = (), each: bool = Fal
     Write `messages_arrive = weak_fairness(deliver)` in the class body. `steps` are actions,
     processes, their names or kinds of step. With `per="node"` it holds for each value of that
     parameter separately; with `each=True`, for each action and all its parameters.
+
+    As in TLA+, a step that changes nothing does not count as taken. Fairness says nothing about the
+    value that `choose` picks, so make that a parameter if each value must get its turn. If no run
+    is fair, a liveness property is inconclusive.
+
+    A subclass can replace a fairness, or set it to `None`. To refer to an inherited method, action
+    or fairness, give its name as a string.
     """
     return FairnessDeclaration(False, sum(map(_several, steps), ()), _several(per), each)
 
@@ -141,7 +148,16 @@ class ClaimDecorator:
 
 eventually = ClaimDecorator(
     PropertyKind.EVENTUALLY,
-    "`<>P`: a method that becomes true at least once in every fair run. In a formula, `<>F`.",
+    "`<>P`: a method that becomes true at least once in every fair run. In a formula, `<>F`."
+    "\n\nThe decorator of each liveness property takes options that narrow the runs which it"
+    " covers, as in `@eventually(faults_stop=True)`:"
+    "\n\n- `faults_stop=True`: crashes, losses, duplications and partitions stop at some point."
+    " Restarts and healing still need fairness."
+    "\n- `once=stable`: the method `stable` becomes true, and stays true."
+    "\n- `assuming=[holders_leave]`: this fairness holds, and no other is assumed."
+    "\n\nA bound that stops a run while the claim waits makes it inconclusive. For"
+    " `@always_eventually` and `@eventually_always`, so does a bound that is reached anywhere."
+    " The exception is a `within` in `@start`, or in a fault or a request without fairness.",
     some_time,
 )
 always_eventually = ClaimDecorator(

@@ -126,6 +126,37 @@ def process(
 
     It runs atomically from one `await point()` to the next. `kind`, such as `request`, is that of
     its first step. With `CrashRestart`, a crash of its node makes it `"restart"` or `"end"`.
+
+    A parameter can be a node, an enumeration, a bool or an int with a declared size. The first node
+    among them is the one on which the process runs. A crash of that node loses the locals, and runs
+    no `finally` block.
+
+    The body can have loops, branches, `try` and `with`. It can await only points and helpers, so
+    write `await point()` in place of `asyncio.sleep`. A helper is an `async def` that is not
+    recursive. Define it in the spec, or above it.
+
+    - If a `require` is false, the whole step from the last point cannot be taken.
+    - As in Python, `self.count += await self.amount()` reads `self.count` before the helper runs.
+    - If a `for` loop has a point, other steps can change its collection. Where Python leaves the
+      effect open, the verdict is inconclusive, so loop over a copy such as `sorted(self.waiting)`.
+    - An uncaught exception first runs the `finally` blocks with their points, and then fails the
+      step.
+    - A function or an iterator cannot be kept across a point.
+
+    A claim can ask `self.worker.at("write", n)` and `self.worker.ended(n)`. `self.worker.seen[n]`
+    is the local `seen`, or `None` before it is assigned. A step can call `self.worker.stop(n)` and
+    `self.worker.reset(n)`. Nothing forces a process to go on, so a liveness property needs
+    `weak_fairness(worker, per="me")`.
+
+    Traces, logs and adapters see a process `worker(me)` as these actions and variables:
+
+    - `worker_start(me)` is the code before the first point, if there is any.
+    - `worker_write(me)` is the step from the point `write` to the next. Points without a name are
+      called `point1`, `point2` and so on, or `read_point1` in the helper `read`. A second use of a
+      name gives `worker_write_2`, and a clash with a local gives `worker_write_step`.
+    - `worker_pc` has the point at which each instance waits, or `"start"` or `"ended"`.
+    - `worker_seen` has the local `seen`. It becomes `None` once nothing can read it any more.
+    - `processes_ended` changes nothing, and keeps the final state from being a deadlock.
     """
     first = kind_of(kind)
     if first is None:

@@ -1,4 +1,9 @@
-"""Shows a search's figures to a module, and ends the search if the module asks for that."""
+"""Shows a search's figures to a module, and ends the search if the module asks for that.
+
+`TLCSet("exit", TRUE)` makes a search inconclusive, but often later than TLC would stop. Unless the
+spec has read the clock, the search first gets `STATES_AFTER_EXIT` more states in which to finish,
+or any number if the spec has read a file. Compiled code does not evaluate `_PERIODIC`.
+"""
 
 from __future__ import annotations
 

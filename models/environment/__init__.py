@@ -1,4 +1,8 @@
-"""Mixins that model a protocol's environment: networks, crashes, timers, locks and partitions."""
+"""Mixins that model a protocol's environment: networks, crashes, timers, locks and partitions.
+
+In their signatures, `M` is the type of the messages, and `V` that of the values which `Views`
+publishes. `N` is the class of the nodes, and is optional.
+"""
 
 from .connections import Connections
 from .crashes import CrashRestart

@@ -31,6 +31,9 @@ class FailureDetector(Spec, Generic[N]):
     eventually perfect (Chandra and Toueg, 1996). Override `alive` in a spec with crashes.
 
     One mistake of such detectors is left out: trusting a suspected node again while it is down.
+
+    A suspicion is right only if the node is down when it begins. To suspect a node that has already
+    restarted is a mistake. If such late suspicions matter, model the heartbeats as messages.
     """
 
     max_mistakes: int = parameter(0, at_least=0)

@@ -2,6 +2,9 @@
 
 Any step of the spec between two consecutive states matches; the file's action name breaks ties. If
 none matches, the error describes the nearest step and the difference.
+
+The file must give every variable of the spec, so an `ALIAS` of TLC must not hide one. A variable
+that a class lacks is ignored, and names need not match exactly: `tmState` is read as `tm_state`.
 """
 
 from __future__ import annotations

@@ -1,4 +1,17 @@
-"""The things that TLC warns of, although they have a meaning."""
+"""The things that TLC warns of, although they have a meaning.
+
+A search finds the mistakes in `EXCEPT` and `UNCHANGED` in the states that it visits. As under TLC,
+an `UNCHANGED` after all variables have values is a mere test, and gets no warning. A solver does
+not look for these mistakes, so `bmc` and `induction` report only those that the evaluator meets.
+
+These warnings of the TLA+ tools are left out on purpose:
+
+- Liveness is checked under `SYMMETRY`. Our verdict is exact there.
+- A set of a `SYMMETRY` has fewer than two elements. The search is complete all the same.
+- A counterexample may be due to missing fairness. The result lists the fairness that it assumed.
+- A field has the name of a definition. A field is always a string, so no verdict depends on that.
+- Java, its memory or TLC's files have a problem. We use none of them.
+"""
 
 from __future__ import annotations
 

@@ -1,8 +1,11 @@
-"""Splits the next-state relation into named actions.
+r"""Splits the next-state relation into named actions.
 
 A definition that only chooses among others is replaced by them. One that does a part of a step for
 its caller, such as `Send`, is a helper and stays inside the caller. The choice affects only names:
 the disjunction of the actions is always the relation, with its conjuncts in their order.
+
+An action has the parameters of its definition that stand for values. If the definition has none,
+they are the names that an `\E` binds around all its effects.
 """
 
 from __future__ import annotations

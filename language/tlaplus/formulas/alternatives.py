@@ -1,7 +1,8 @@
 r"""Splits actions into the alternatives among which TLC's simulation chooses with equal odds.
 
-`\E n \in Nodes : Send(n) \/ Crash(n)` has two for each node. A conjunction is never split, and
-neither is an `\E` over a set that depends on the state, such as that of the messages.
+`\E n \in Nodes : Send(n) \/ Crash(n)` has two for each node. A conjunction is never split here,
+and neither is an `\E` over a set that depends on the state, such as that of the messages. Unlike
+under TLC, a conjunction with several named actions has been split before, by `actions.py`.
 """
 
 from __future__ import annotations

@@ -1,4 +1,9 @@
-"""Reads all files and variables of the environment that formulas can reach, before any search."""
+"""Reads all files and variables of the environment that formulas can reach, before any search.
+
+So each use of a reader must lie within a constant expression. A saved trace does not hold the
+inputs, so a replay needs them again. Nothing is cached of a module that reads a variable which is
+set. Messages show `$NAME` in place of its value, unless that is very short.
+"""
 
 from __future__ import annotations
 

@@ -1,4 +1,15 @@
-"""Makes a specification of the formulas that a configuration names."""
+"""Makes a specification of the formulas that a configuration names.
+
+A `PROPERTY` with several conjuncts may become several claims, such as `Prop_1` and `Prop_2`. In
+`--property` and in a manifest's `violates`, the name `Prop` stands for all of them.
+
+A formula needs an automaton unless it reduces to `[]P`, `[][A]_v`, `<>P`, `[]<>P`, `<>[]P` and
+`P ~> Q`. So does any liveness property under a `VIEW` or a temporal conjunct of the specification.
+Its predicates then need a value in every state, and its actions on every step. A temporal formula
+under a quantifier whose set is not constant is not checked.
+
+As under TLC, axioms and the assumptions of an instantiated module are not checked.
+"""
 
 from __future__ import annotations
 

@@ -1,4 +1,31 @@
-"""The parts of a specification that ask about TLC's search, and not about behaviours."""
+"""The parts of a specification that ask about TLC's search, and not about behaviours.
+
+| a spec uses | meaning |
+| --- | --- |
+| `TLCGet("level")` | 0 in the initial predicate, 1 in an initial state, 1 more after each step |
+| `TLCGet("stats")` | `diameter`, `distinct`, `duration`, `generated`, `queue` and `worker` |
+| `TLCGet("config")` | `mode` is `"bfs"` except in random runs of `quorate tlc`; `worker` is 1 |
+| `TLCGet(n)`, `TLCSet(n, v)` | a register, whose name is a number or begins with `"s:"` |
+
+A postcondition, an `ASSUME` and a `_PERIODIC` can read the statistics and the registers. So can a
+conjunct that is always true, such as `IF l > TLCGet(0) THEN TLCSet(0, l) ELSE TRUE`. If a step, a
+claim or a constraint writes a register, the evaluator makes the search. It does not evaluate
+formulas as often as TLC does, so a postcondition that reads a count of evaluations is inconclusive.
+
+In a constraint, `"generated"` and `"distinct"` are the counts after the last state that was
+expanded, and a replay ignores such a bound. `"diameter"` is the level of the state before the one
+that is judged. So a bound on it lets a whole level in, of which TLC takes only the first state.
+
+A spec that validates a log works as under TLC, for example with the postcondition
+`TLCGet("stats").diameter = Len(Log) + 1`. A log of more than 10,000 steps needs `--max-depth`.
+
+Each evaluation of a random operator in a step is a new draw, but a definition without parameters or
+variables is evaluated once. A definition in a `LET` has one value in a step, whereas TLC may draw
+it again for each conjunct. In the initial predicate, a draw that depends on no parameter or bound
+variable is made once. A search tries each action once in each state. Random runs draw again when
+they return to a state, so each step of their traces has a number in its `choices`, from which a
+replay makes the same draws.
+"""
 
 from __future__ import annotations
 

@@ -1,4 +1,7 @@
-"""Replaces constants and definitions as a configuration says, and finds what it names."""
+"""Replaces constants and definitions as a configuration says, and finds what it names.
+
+`Reboot <- FALSE` switches an action off, even one with parameters.
+"""
 
 from __future__ import annotations
 

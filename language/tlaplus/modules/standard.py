@@ -1,4 +1,9 @@
-"""The rules of TLC for the modules that it brings along."""
+"""The rules of TLC for the modules that it brings along.
+
+`NUMBERS` always come from our library. In a user's copy of another standard module, our operators
+replace those of the same name. In a copy of a community module, they replace only those that need
+TLC's Java code, and a warning says so.
+"""
 
 from __future__ import annotations
 

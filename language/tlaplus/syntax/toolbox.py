@@ -1,4 +1,13 @@
-"""Turns a model of the Toolbox into a module with a configuration, as the Toolbox does for TLC."""
+"""Turns a model of the Toolbox into a module with a configuration, as the Toolbox does for TLC.
+
+`quorate check Raft.toolbox/Raft___Small.launch` checks the `Raft.tla` beside that folder. The
+module of the model exists only in memory. It defines each formula that is more than a name, as
+`Model_INVARIANT_2` for the second ticked invariant. Messages quote that module, so their line
+numbers are not those of the XML.
+
+The settings for simulation, workers and the like have no effect, since the command's own options
+choose the search. A constant expression is evaluated with the assumptions, but is not shown.
+"""
 
 from __future__ import annotations
 
