@@ -34,11 +34,38 @@ def postgres_url(
 ) -> str:
     """The URL of a PostgreSQL database that each run finds as the schema has left it.
 
-    `schema` is an SQL file, a folder of them, or a function of the URL. The database is on a
-    throwaway server, unless `server` or QUORATE_POSTGRES has the URL of another. The environment
-    variable `env` gets the URL before the schema runs. With `driver`, the URL begins with
-    `postgresql+DRIVER`, for SQLAlchemy. Equal arguments give the same database, and another
-    `name` gives another. Raises UsageError.
+    Call it at the top of a module, before importing the code that reads the URL, or in a pytest
+    fixture whose scope is the module or the session. Raises UsageError.
+
+    - `schema` is an SQL file, a folder of them, or a function of the URL.
+    - `server` is the URL of your own server, and the variable `QUORATE_POSTGRES` overrides it.
+      Quorate changes nothing in the database of that URL. It creates databases whose names begin
+      with `quorate_`, and drops them in the end. Without a `server` it starts a throwaway one,
+      which uses UTC and sorts text by code point.
+    - `env` names an environment variable, which gets the URL before the schema runs.
+    - `driver` is for SQLAlchemy: with `"asyncpg"`, the URL begins with `postgresql+asyncpg://`.
+    - `name` tells databases apart, since calls with equal arguments give the same one.
+
+    A path is looked for beside the calling module, and then in the current folder. A file may be
+    the plain output of `pg_dump`, without `--create`, and with `--clean` only beside `--if-exists`.
+    A folder stands for the `.sql` files in it and below it, sorted by their whole paths, with
+    Flyway's `R__*` last. Numbers sort by value, so `V2__b.sql` runs before `V10__c.sql`, but
+    `data/V2__b.sql` runs before `tables/V1__a.sql`. Rollbacks such as `*.down.sql`, or what follows
+    `-- +goose Down`, are left out.
+
+    A function may be async, has to commit its work, and may run more than once, each time on a new
+    database. For Django, it calls `django.setup()` and `call_command("migrate")`. For Alembic, it
+    calls `alembic.command.upgrade(Config("alembic.ini"), "head")`. In both cases, let the settings
+    read the URL from the variable `env`.
+
+    No run sees rows that were written to the URL outside a run. So put the first rows into the
+    schema, the adapter's start, or a fixture whose scope is the function. Tests that Quorate does
+    not run share one database, which is not reset. Neither are roles, or anything else that belongs
+    to the whole server. A run that changes a definition or a large table needs a whole new copy of
+    the database, which is far slower than the usual reset.
+
+    `now()` and its like follow the virtual clock, while `random()` and `gen_random_uuid()` follow
+    the run's seed. That includes the schema's defaults, functions, triggers and views.
     """
     _require_words(env=env, driver=driver)
     server = _chosen(server, "QUORATE_POSTGRES")
@@ -58,8 +85,23 @@ def postgres_url(
 def redis_url(*, server: str | None = None, env: str | None = None) -> str:
     """The URL of a Redis database that each run finds empty.
 
-    It is on a throwaway server, unless `server` or QUORATE_REDIS has the URL of an empty database.
-    The environment variable `env` gets the URL too. Raises UsageError.
+    Call it where you would call `postgres_url`. Raises UsageError.
+
+    - `server` is the URL of an empty database on your own server, and the variable `QUORATE_REDIS`
+      overrides it. That must be a single server of version 7 or later, without TLS, Cluster or
+      Sentinel. In an ACL, the user needs `~* &* +@all -@admin`, and for blocking commands also
+      `+client|list +client|unblock +client|kill`. Without a `server`, Quorate starts a throwaway
+      one.
+    - `env` names an environment variable that gets the URL too.
+
+    On your own server, Quorate deletes only the keys that it has seen your code write, and any
+    other key stops the runs. Outside scheduled runs it sees only redis-py in its own processes, and
+    only the keys that a script declares. So use a throwaway server for an unscheduled adapter that
+    writes in another way.
+
+    Keys expire by the virtual clock, so `time.sleep(31)` lets a lease of 30 seconds lapse. redis-py
+    can repeat a request by itself after a broken connection, which doubles an `INCR`, as it does in
+    production. Make the request idempotent, or give the client `retry=Retry(NoBackoff(), 0)`.
     """
     _require_words(env=env)
     server = _chosen(server, "QUORATE_REDIS")

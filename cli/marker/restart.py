@@ -1,4 +1,7 @@
-"""Starts pytest again with a known PYTHONHASHSEED, which orders the sets of strings in a run."""
+"""Starts pytest again with a known PYTHONHASHSEED, which orders the sets of strings in a run.
+
+A caller of `pytest.main()`, or a user of the marker with `pytest -n`, has to set the variable.
+"""
 
 from __future__ import annotations
 

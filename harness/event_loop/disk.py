@@ -7,6 +7,9 @@ The files are real, and have a copy in memory. A crash rewrites them from it.
    a hole, and a rename is atomic. All other changes are independent.
 3. A change lasts if somebody else has built on it, since their machine has not crashed.
 4. If zeros are asked for, a file can keep the size that lost writes gave it.
+
+Names in a folder that is older than the run are safe, and a lost folder loses its contents.
+Permissions, times and errors of the disk are not simulated.
 """
 
 from __future__ import annotations

@@ -1,4 +1,8 @@
-"""Faults on the event loop: cancellations, resets, partitions, and hosts that die."""
+"""Faults on the event loop: cancellations, resets, partitions, and hosts that die.
+
+In a partition, streams stall and datagrams are lost. It cuts off an async host, or a listening
+address if the run has no such host.
+"""
 
 from __future__ import annotations
 
@@ -27,6 +31,14 @@ Call = Callable[[], Coroutine[Any, Any, Any]]
 class FaultTargets:
     """The possible targets of a run's faults. A host is a task of a named function, with all
     that it starts.
+
+    An async function must be started as a task, as in `create_task(serve(folder))`, on a loop of
+    the main thread. For a server with its own thread, name the plain function that calls
+    `asyncio.run`. A method is named as `Store.run`.
+
+    A host can die whenever it waits, before it changes or syncs a file, at each commit, and as it
+    returns with unsynced changes. One that dies at an `await` runs no more code. Elsewhere it is
+    unwound by HostDied, so its `finally` blocks run, but they cannot change the run's files.
     """
 
     def __init__(self, network: SimulatedNetwork, loop: Any) -> None:

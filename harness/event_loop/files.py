@@ -1,4 +1,10 @@
-"""Follows the file operations of a run in which hosts can crash, and records them on its disk."""
+"""Follows the file operations of a run in which hosts can crash, and records them on its disk.
+
+It follows `open`, `os` and `pathlib`, and so libraries such as `shutil` and `aiofiles`, in
+temporary files and in the folders that the run has made. Writes by `mmap`, `io.FileIO` or a C
+library other than SQLite, or in other folders, are never lost. They give a doubt if they are
+noticed.
+"""
 
 from __future__ import annotations
 

@@ -2,6 +2,10 @@
 
 Functions are replaced wherever they are referred to, so `from time import monotonic` and
 `clock=time.time` get the virtual clock as well.
+
+A function stays real if the program has put it, before the run, into a set, a `ContextVar`, a
+generator that has begun, or tuples that are nested more than four deep. The times of files and
+SQLite's clock stay real too.
 """
 
 from __future__ import annotations

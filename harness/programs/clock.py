@@ -4,6 +4,10 @@ A program cannot list its timers. It only lets some seconds pass, and fires all 
 them. So the strides grow from 10 ms, and the state is read after each. A fast ticker makes long
 strides slow. Real time may then end a wait, which counts against the code only past a horizon.
 Most runs repeat the beginning of an earlier one, and take each of its waits in a single stride.
+
+All timers fire during a wait, so `background` has to list every action that time alone can cause. A
+fair one is demanded only while no other step comes, so a timer that each request puts off for ever
+passes.
 """
 
 from __future__ import annotations

@@ -1,4 +1,18 @@
-"""The mode `nodes`: turns each event into a line, and its answer into a reaction."""
+"""The mode `nodes`: turns each event into a line, and its answer into a reaction.
+
+A `seed` fits in 31 bits. A node gets no requests until it has given a `state`, and one that is down
+gets only `start`. Setting a timer again restarts it. Two pieces of `work` can end in either order,
+so code that writes in order begins each when the one before it is done.
+
+A node keeps its durable state in one of three ways: in `store`, in its `folder`, or on a disk that
+the program keeps in memory. A crash inside an event drops its state, its answers to clients, and
+perhaps the last of its sends and stores. Only stores in the list `send` have a known order among
+the sends.
+
+A library with its own timers can be a node if the program replaces its sources of time and chance,
+such as `setTimeout`, `Date.now` and `Math.random`, by `timers`, `now` and `seed`. The program must
+then answer only when the event's work, such as pending promises, has come to rest.
+"""
 
 from __future__ import annotations
 

@@ -1,4 +1,8 @@
-"""Says which of a program's folders a crash strikes."""
+"""Says which of a program's folders a crash strikes.
+
+By default, it strikes those that are named after its arguments or after a word of its name. If
+there are none, it strikes all files.
+"""
 
 from __future__ import annotations
 

@@ -1,4 +1,13 @@
-"""The mode `steps`: turns each call of an adapter's session into a line."""
+"""The mode `steps`: turns each call of an adapter's session into a line.
+
+A state has whole variables, and one that is left out is not compared. If the spec's action returns
+a value, `result` must be that value or `{"#ignore":true}`. A program may report a hang itself, as
+`{"hang":"text"}` with the stack, once the `seconds` of `start` have passed.
+
+With the option `clock`, each line without an `id` is answered at rest, and `advance` may have
+`project` as `apply` does. An `advance` with an `id` that is not `alone` should fire its timers even
+while a file call is under way, since Quorate may be holding that call.
+"""
 
 from __future__ import annotations
 

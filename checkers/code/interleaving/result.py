@@ -296,7 +296,14 @@ class Interleaving:
         return "\n".join((f"{self.verdict}: {self.reason}", *doubts, *self.lines(), *limits))
 
     def document(self) -> dict[str, Any]:
-        """The JSON object."""
+        """The JSON object.
+
+        `"preemptions": 2` says that every order of the threads with up to two was tried, or one
+        that differs only in work on unrelated data. `complete` needs `--lines`, each library that
+        ran beside another thread to be named, and no sampled times or random values.
+        `shared_process` says that runs shared a process, where a global or a cache can hide a race.
+        `statements` has the first and the last 500 rows of `traces/statements.py`.
+        """
         failure = self.failure
         ending = self.ending
         return {

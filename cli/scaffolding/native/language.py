@@ -1,4 +1,7 @@
-"""What the writers of all languages share: names, types, and the files of a project."""
+"""What the writers of all languages share: names, types, and the files of a project.
+
+Methods, parameters and fields keep their letters outside ASCII. The names of files have only ASCII.
+"""
 
 from __future__ import annotations
 

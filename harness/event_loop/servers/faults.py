@@ -1,4 +1,8 @@
-"""Faults of connections to servers: a reset before a request, and a commit whose answer is lost."""
+"""Faults of connections to servers: a reset before a request, and a commit whose answer is lost.
+
+Both spare fixtures, and what seems to be set-up or a final check. `lost-answer=FUNCTION` strikes
+only transactions with a statement from within a call of that function.
+"""
 
 from __future__ import annotations
 

@@ -3,6 +3,10 @@
 A profile function sees the calls of built-in functions. The functions that a run replaces, and
 those of `ctypes`, are wrapped instead. Nothing tells whether a function of another extension
 releases the lock, so it is taken to.
+
+An operator, an iteration as in `for line in file`, and most functions of Cython are not seen as
+calls, so a race there needs `--lines`. Under `conform`, the only native points are the opening of
+files, the changes by `os`, SQLite's statements, sockets, logging and `ctypes`.
 """
 
 from __future__ import annotations
