@@ -2,6 +2,13 @@
 
 A function takes the command's options as keywords and returns its result. It prints nothing and
 never exits. Only the names in `__all__` are public, and each is loaded when it is first used.
+
+An option that can be repeated takes a list, often under a plural such as `flaws`. `--set` is the
+dict `parameters`, `--map` is `log_map`, and `--with` is `releases`. Each function also takes a
+callback, as in `progress=print`. A call blocks its thread, and calls from several threads take
+turns.
+
+Nothing in this package imports `cli/`, Typer or Rich.
 """
 
 from __future__ import annotations

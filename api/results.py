@@ -62,6 +62,14 @@ class Result(CommandResult[Evidence]):
     `status` is the command's exit status, and `outcome` and `reason` are its first line. `doubts`
     could turn the outcome, `evidence` is what the engines found, and `notes` are the notes and
     warnings that the command prints on stderr. `tested_files` are those of the code under test.
+
+    A true result can still have doubts. To accept none, write
+    `assert result and not result.doubts`. `omissions` also has all that was not checked. An error
+    that is found on the way, as when a step fails during `check`, gives the status `Status.USAGE`
+    and raises nothing.
+
+    A result keeps the class that it was made from. So after you edit a spec in a notebook, give the
+    new class to `replay` as `model`.
     """
 
     notes: tuple[str, ...] = ()
@@ -123,7 +131,12 @@ class Result(CommandResult[Evidence]):
             return tuple(self._counterexamples())
 
     def document(self) -> dict[str, Any]:
-        """The object that the command writes for `--json`."""
+        """The object that the command writes for `--json`.
+
+        Beside the command's own keys it has `doubts` and `limits`, and `spec_errors` if the spec
+        has errors. After a test of code, `tested_files` lists the adapter and all that it imports
+        from the project, or the files in a program's command.
+        """
         with library_call():
             document = dict(self._document())
         if self.is_stopped_by_doubts:  # The engine's own verdict is a pass.

@@ -199,6 +199,9 @@ def check_spec(request: pytest.FixtureRequest, tmp_path: Path) -> Callable[..., 
     """`check_spec(SPEC, ...)` explores every reachable state and fails with a counterexample.
 
     `SPEC` is a class or what the command line takes for a MODEL. See `cli/testing.py`.
+
+    With `violates`, that claim must be violated instead. Unlike `check --flaw`, `flaws` selects no
+    other instance.
     """
     from .testing import checked
 
@@ -236,6 +239,9 @@ def check_code(
 ) -> Callable[..., Conformance | NodeResult]:
     """`check_code(SPEC, against=NAME, ...)` fails if the code diverges from the spec on any
     step, or if free nodes do not pass. A model with one implementation needs no `against`.
+
+    It has no overall time limit, unless you give one or the project sets `code_time`. With free
+    nodes, it takes `runs` in place of `stages`.
     """
     from .testing import conformed
 

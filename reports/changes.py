@@ -173,7 +173,13 @@ def brief_values(change: ReportChange) -> str:
 
 
 def review_json(review: ChangeReview) -> Json:
-    """The object under the key `since`."""
+    """The object under the key `since`.
+
+    `changes` has each fact that differs, as it was `before` and is `now`, with the helpers
+    `through` which it has changed. `promises` has each change after which a pass may mean less. Its
+    `old_verdict` is that of the earlier claim on today's design: `fails`, `holds`, `undecided` or
+    null. `accepted` is the project's reason for accepting that the claim fails or has no verdict.
+    """
     keys = ("model", "topic", "subject", "before", "now", "through")
     return {
         "revision": review.since,

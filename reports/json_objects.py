@@ -64,7 +64,25 @@ def _inputs(inputs: RunInputs) -> Json:
 
 
 def check_json(check: CheckSummary) -> Json:
-    """The object of `quorate check`."""
+    """The object of `quorate check`.
+
+    Most keys are named after fields of `CheckResult` and its parts, which `checkers/result.py`
+    explains. Entries of `violations` have the fields of a `ViolationSummary`, and `explanation`
+    those of a `SearchExplanation`. These keys have names of their own:
+
+    - `assumed`: the assumptions of each liveness property, in words.
+    - `unreduced`, `unskipped`: why symmetry or partial order reduction was not used.
+    - `left_out`: for each `within`, the number of steps that it has cut off.
+    - `proposed_bounds`: the bounds that a complete search has seen unbounded variables keep.
+    - `not_compiled`, `compiler_obstacles`: why the spec was not compiled, and the places to
+      rewrite.
+    - `resumable`: the folder of the search's checkpoint.
+    - `unproved`: the steps that break an induction, in the form of violations.
+    - `unrefuted`: the undecided claims to which a complete search has found no counterexample, as
+      when a constraint cuts off a run that is still waiting.
+    - `unconfirmed`: the counterexamples that are not known to be runs of the spec. Their claims are
+      undecided.
+    """
     result = check.result
     opinion = check.result.compilation.second_opinion
     counted = result.distinct_states is not None and result.seconds > 0
@@ -104,7 +122,25 @@ def check_json(check: CheckSummary) -> Json:
 
 
 def conformance_json(test: ConformanceSummary) -> Json:
-    """The object of `quorate conform`."""
+    """The object of `quorate conform`.
+
+    - `tried`, `stages`, `seconds`: the campaign's work in words, the stages that ran, and its time.
+    - `stage`, `instance`, `parameters`: where the code diverged. If it did not, `stage` is null,
+      and the instance is the one that was named, or else the largest.
+    - `instances`, `larger`, `crashes_within_steps`, `crash_points`, `cancellations`,
+      `lost_answers`, `overlaps`: the work that each stage did.
+    - `guards`: the guards that claims need, and those that are assumed. Each has the `claim` that
+      needs it, the number of the code's `refusals`, and a `GuardVerdict`.
+    - `progress`: for each liveness property, the fair actions that the code was seen to take by
+      itself. A claim without any was not tested.
+    - `pending`: the tasks that had not finished, and that the passing of time has not explained.
+    - `refused_halfway`: the forbidden steps that the code refused only partway through.
+    - `switched_off`: the `setting`, `effect` and `because` of each choice of stages, and each
+      declaration of the adapter, that has narrowed the test.
+    - `never_ran`: the functions of the code that never ran.
+
+    `conformance_document` of `api/running/campaign_verdict.py` adds the cause of a divergence.
+    """
     result = test.result
     transitions = result.transitions
     overlaps = test.result.overlaps
@@ -159,7 +195,12 @@ def conformance_json(test: ConformanceSummary) -> Json:
 
 
 def evidence_json(evidence: Evidence) -> Json:
-    """The lines and actions that a test of code has run."""
+    """The lines and actions that a test of code has run.
+
+    `lines` and `lines_ran` are counts, and `files` have the lines that `ran` and were `missed`.
+    `unseen` is the reason why lines could not be recorded, or null. `played` lists the actions that
+    the adapter took without the code, and `actions` has the counts of every action.
+    """
     counts = "steps", "crashes", "overlaps", "refusals", "adapter_refusals"
     return {
         **_attributes(evidence, "lines", "lines_ran"),

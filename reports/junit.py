@@ -25,6 +25,9 @@ def junit(judged: Sequence[JobResult]) -> str:
     An inconclusive result is an error, since pipelines pass over a skipped case. Properties left
     undecided by an expected violation are omitted. The omissions of an instance are the output of
     each of its cases.
+
+    The text of a failure ends with the lines `at: FILE:LINE`, `check again: COMMAND` and
+    `trace: FILE`, where these are known.
     """
     root = ElementTree.Element("testsuites", name="quorate")
     for model in sorted({one.model for one in judged}):

@@ -1,4 +1,13 @@
-"""Deadlines in real time, the limit of a whole check, and the value that says why work ended."""
+"""Deadlines in real time, the limit of a whole check, and the value that says why work ended.
+
+A `Reason` or a `Stop` is a string with attributes. It keeps them in a pickle, but loses them when
+it is formatted or joined, so use `reworded`. Ask `kind_of` for its kind, and never compare its
+words.
+
+An engine that has a partial result catches `CANCELLATIONS`, and records `Stop.of(error)`. A caller
+that needs the whole answer goes on unwinding with `result.ended()`. Shrinking is bounded by a count
+of runs, and not by a deadline.
+"""
 
 from __future__ import annotations
 

@@ -3,6 +3,12 @@
 With `launch.py`, `lifeline.py`, `processes.py` and `programs.py`, which start and end processes,
 it is the only code that knows the system. Code that simulates one for the user's code is exempt.
 On Linux the figures come from `/proc`, which is quicker than loading psutil.
+
+On Windows, testing code needs WSL, since there is no fork. Workers start afresh there, so a script
+that calls `ci`, `report` or a check with several seeds has to do so under
+`if __name__ == "__main__":`. The same goes for a process on macOS that has used Apple's frameworks.
+Of a campaign, only the stages that need no fork run in such a process, and the result is
+inconclusive.
 """
 
 from __future__ import annotations
@@ -78,6 +84,9 @@ def fork_settings() -> dict[str, str]:
 
     Objective-C aborts in the fork of a process with threads, since one of them may have been
     using it. Our threads never use it.
+
+    A command sets this when it starts again to fix `PYTHONHASHSEED`. Users who set that seed
+    themselves, or call Quorate from Python or pytest, have to set this too.
     """
     return {"OBJC_DISABLE_INITIALIZE_FORK_SAFETY": "YES"} if _PLATFORM == "darwin" else {}
 

@@ -11,6 +11,17 @@ nest, and among those of one `Clock` outer checks come first. Ticks come from on
 An exception from outside comes between any two steps of Python code. In the middle of a function of
 Z3 it leaves a term that is counted wrongly: the function fails in some other way, or the process
 crashes. Such work defers interrupts, and hears them where it is safe to stop.
+
+These are the scopes:
+
+- `limited_overall` ends any phase of a check 1.2 seconds after its time limit, with `Cancelled`.
+- `interrupting_after` ends one long evaluation in a TLA+ module, with `LimitReached`.
+- `ending_stuck_calls` ends a step of a spec, or an event of a node, that does not return.
+- The scheduler's `Alarm` ends a run that spins or blocks, with `RunAborted`.
+- A campaign's `cancelled_at` ends planning or compiling that overruns the user's time limit.
+
+The first two and the last work only in the main thread. `stalls.py` deals with a call that hears no
+signal.
 """
 
 from __future__ import annotations

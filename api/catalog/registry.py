@@ -2,6 +2,9 @@
 
 Built-in models are the manifests in `models/*`. A user's spec is named by file or module, and a
 manifest beside it adds instances and implementations.
+
+A model of the project goes before a built-in one of the same name. Saved traces of the built-in
+model, `extends` and `corpus:NAME` still mean the built-in one.
 """
 
 from __future__ import annotations

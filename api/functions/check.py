@@ -100,6 +100,16 @@ def check(
     configuration of a TLA+ module, whose `VIEW` counts only with `view`. `deadlock` turns the check
     for deadlock on or off, whatever the configuration and the manifest say. `reduce` applies every
     reduction that is sound for the claims.
+
+    `time_limit` counts from the start of the call, and takes effect within two seconds. There are
+    three exceptions. Random runs get the whole limit once they have started, and each seed gets it
+    anew. A checkpoint is saved first, however long that takes. With a solver, on a cluster, or
+    outside the main thread, only the searches see the limit, so the call can take longer.
+
+    Without limits, `swarm` takes runs of up to 10,000 steps for ten seconds, and `simulate` on a
+    spec alone runs of 1,000 steps for as long. `stateful` takes 10,000 runs of 50 states, or 500
+    runs with `against`. Random runs pass only if you check nothing but witnesses, and they reach
+    them all. `bmc` stops after a minute, and `induction` after 300 seconds.
     """
     arguments.require_whole(1, arguments.MOST_WORKERS, workers=workers)
     arguments.require_whole(1, MOST_ACTORS, actors=actors)

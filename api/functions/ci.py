@@ -55,7 +55,14 @@ from ..tested_code import note_jobs
 
 @dataclass(frozen=True, repr=False, eq=False)
 class JudgedProject(Result[Sequence[JobResult]]):
-    """The result of `ci`."""
+    """The result of `ci`.
+
+    Its JSON has the lists `instances` and `implementations`. In an entry, `standing` is a
+    `CiVerdict`, `surprises` say how the result differs from the manifest, and `result` is the
+    object of the single command. An implementation also has `places` and `statements`, as `conform`
+    does. `unneeded_acceptances` lists the accepted doubts that no longer occur, if there are any,
+    and `since` is the object of `review_json`.
+    """
 
     _traces: tuple[KeptTrace, ...] = ()
     review: ChangeReview | None = None
@@ -105,6 +112,14 @@ def ci(
     spec that has a manifest. The default is the nearest `pyproject.toml`. With `since`, a revision
     of git, the claims of that revision are checked too. With `model`, only its manifest is judged,
     and with `against` too, only that one of its implementations.
+
+    The earlier revision runs with the Quorate and the packages that you have now, without its
+    submodules and ignored files. A shallow clone has to have that commit.
+
+    With `cache`, a verdict is reused until its inputs or Quorate change. A result that is
+    unexpected or has reached a limit is never cached. Nor is a test of free nodes or of a program,
+    or of code that uses a server, another process, an installed package, files, environment
+    variables or the clock.
     """
     arguments.require_whole(1, arguments.MOST_WORKERS, workers=workers)
     arguments.require_whole(0, arguments.LARGEST_SEED, seed=seed)

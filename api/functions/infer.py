@@ -93,7 +93,18 @@ def infer(
     trace_dir: PathLike | None = None,
     progress: ProgressCallback | None = None,
 ) -> Result[InferenceReport]:
-    """Find auxiliary invariants that make a claim inductive, as `quorate infer` does."""
+    """Find auxiliary invariants that make a claim inductive, as `quorate infer` does.
+
+    The goal is the spec's invariant. If a class has several, choose with `properties`. For a TLA+
+    module, the goals are those under `INVARIANT`, and counters or sequences that keep growing need
+    a bound, such as a `CONSTRAINT`. `variables` and `literals` fix the size of the lemmas that are
+    tried.
+
+    Paste the lemmas into the spec, or have them written to `out`. For a class, name the functions
+    of that file under `[[properties]]` in the manifest. For a module, the file extends yours, and
+    its `InferredInvariant` joins the lemmas with the goals and the proved types. TLC can check that
+    as an `INVARIANT`.
+    """
     from quorate.checkers.specs.symbolic.infer.clauses import ClauseTemplate
 
     arguments.require_whole(0, LARGEST_CLAUSE, variables=variables)

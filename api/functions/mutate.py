@@ -70,7 +70,7 @@ class MutationReport:
     """The claims that have noticed no mutant, but of which some search did not end."""
 
     def document(self) -> dict[str, Any]:
-        """The JSON object."""
+        """The JSON object. Each of its `mutants` has the fields of a `MutantVerdict`."""
         return {
             "model": self.model,
             "against": self.against,
@@ -121,6 +121,19 @@ def mutate(
 
     Each mutant of code is imported afresh, so the adapter `against` must have a name at the top of
     an imported module.
+
+    A mutant of a spec leaves out a guard or an update, makes a condition always true or always
+    false, or accepts half of the nodes as a quorum. It may also swap `<` with `<=`, `min` with
+    `max`, "and" with "or", or "all" with "some". Claims, fairness and lines inherited from another
+    model are not mutated. A class must be compiled. The mutants of a TLA+ module are not, so choose
+    a configuration with at most some ten thousand states.
+
+    A mutant of code is tested in the manifest's fast instances, and by the pytest files under
+    `tests`. If the spec leaves the code a choice, a mutant that only makes another allowed choice
+    survives. `flaws.py` and the spec's own modules are not mutated.
+
+    The status is 1 while a mutant goes unnoticed and has no reason under `[[survivors]]`, or while
+    a reason names no mutant. If only undecided mutants of a module are left, it is 3.
     """
     arguments.require_whole(most=most)
     arguments.require_whole(1, arguments.MOST_WORKERS, workers=workers)

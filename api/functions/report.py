@@ -93,6 +93,16 @@ def report(
 
     With `out=None` the page is not written, and the result's `page()` still gives it.
     The page names files and lines of the code under test, and shows their text only with `source`.
+
+    The page is one file that loads nothing. Above 4 MB it needs JavaScript. If you name specs, the
+    project's limits apply only with `config`. A file with an error costs only the parts of the page
+    that depend on it, but no page is written if a manifest or the settings cannot be read.
+
+    The report checks each model again without each of its assumptions, such as a fairness or an
+    `@assume`, and reviews it. Each of the two gets `trials` seconds. The status is that of `ci`,
+    with these additions. It is 1 if the review finds a violation, or if a claim breaks with a fault
+    that `[[limits]]` does not list. It is 3 for an empty claim that no other instance tests, until
+    you accept that. A trial, a review or a proof that does not finish leaves the status as it is.
     """
     arguments.require_whole(1, arguments.MOST_WORKERS, workers=workers)
     arguments.require_whole(0, trials=trials)

@@ -45,7 +45,21 @@ def review(
     deadlock: bool | None = None,
     progress: ProgressCallback | None = None,
 ) -> Result[ReviewResult]:
-    """Find claims that cannot fail and unused parts of a spec, as `quorate review` does."""
+    """Find claims that cannot fail and unused parts of a spec, as `quorate review` does.
+
+    It takes the manifest's fast instances that have no flaws and are expected to hold. It raises
+    each node set and each bound by one, and then all together, and switches on the faults that no
+    instance has. In a TLA+ module it raises only the constants under `grow`. It cannot raise a
+    plain number, as in `within(self.term < 3)`. It also takes random runs at much larger sizes,
+    unless `QUORATE_COUNTS` has `review_steps=0`. Without `time_limit` it stops after 45 seconds,
+    and lists what it has not finished.
+
+    The status is 1 if a claim is violated, or empty, which means that it cannot fail in its
+    instance. A class that is not compiled has no mutants, so only a flaw can show that its claims
+    can fail. Otherwise the status is 3 if a claim is undecided in every instance. That can happen
+    if a mutant has endless states, so bound a counter with `within` or a `CONSTRAINT`, and not with
+    a guard.
+    """
     from quorate.checkers.specs.review import engine
 
     arguments.require_whole(1, arguments.MOST_WORKERS, workers=workers)

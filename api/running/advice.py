@@ -2,6 +2,10 @@
 
 The work runs in other processes, one at a time, so that it cannot disturb the check. They get a
 small share of its time, until it is clear that the search will not end within its limit.
+
+The check that is proposed is the largest one that was seen to end. Numbers and sets are lowered for
+as long as random runs still take the same actions, and each trial gets ten seconds. After a limit
+of states, depth or memory, the advice can take up to another minute.
 """
 
 from __future__ import annotations

@@ -42,7 +42,12 @@ def conformance_result(report: ConformanceReport) -> CommandResult[ConformanceRe
 
 
 def conformance_document(report: ConformanceReport) -> Json:
-    """The JSON object of `quorate conform`, with the cause of the decisive divergence."""
+    """The JSON object of `quorate conform`, with the cause of the decisive divergence.
+
+    `places` are the lines of code behind it, the most likely first, each with the fields of a
+    `CodeLine`. `claims` says whether a claim is false in the code's own state there. `statements`
+    are the requests to database servers in the steps that fail.
+    """
     group = decisive(report.result)
     if group is None:
         return {**report.document(), "places": [], "claims": None, "statements": []}

@@ -67,7 +67,11 @@ def save(
 
 
 def save_trace(trace: Trace, path: Path, instance: Instance) -> Path:
-    """Write a trace, but not over one that the spec no longer allows. Raises TraceError."""
+    """Write a trace, but not over one that the spec no longer allows. Raises TraceError.
+
+    The new one then gets a number, as in `lock.exclusive.2.itf.json`. The old one shows a bug that
+    was repaired in the design, and `ci` goes on testing the code with it.
+    """
     trace.validate()
     text = render_json(itf.encode(trace, instance.ir, instance.universe))
     path = free_path(path, text, lambda old: not _is_of_earlier_design(old, instance))

@@ -28,7 +28,12 @@ _LINE = re.compile(r"\bline \d+")
 
 @dataclass(frozen=True)
 class AcceptedDoubt:
-    """A doubt that the authors know of. It is still shown, but the result can pass."""
+    """A doubt that the authors know of. It is still shown, but the result can pass.
+
+    A subject must match the doubt's `subject` in the JSON, or one item of it if that is a list.
+    Without a line number, as in `task Till.tidy (till.py)`, it covers every line. With one it
+    covers a single place, and follows that place when an edit moves it.
+    """
 
     kind: str
     """The kind of doubt, as the JSON names it, such as `hidden_state`."""

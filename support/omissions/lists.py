@@ -170,7 +170,13 @@ def limit_lines(omissions: Iterable[Omission]) -> list[str]:
 
 
 def omission_keys(omissions: Iterable[Omission]) -> dict[str, list[dict[str, object]]]:
-    """The keys `doubts` and `limits`, which the JSON object of every command has."""
+    """The keys `doubts` and `limits`, which the JSON object of every command has.
+
+    `kind`, `class` and `cause` are stable names for scripts, whereas the wording of `text` and
+    `remedy` may change. A doubt stands under `limits`, with the class `information`, where it
+    cannot change the verdict, as beside a confirmed counterexample. Only an accepted doubt has the
+    key `accepted`.
+    """
     keys: dict[str, list[dict[str, object]]] = {"doubts": [], "limits": []}
     for one in dict.fromkeys(omissions):
         keys["doubts" if one.is_doubt else "limits"].append(

@@ -1,4 +1,9 @@
-"""Searches a module with as much of its declared `SYMMETRY` as a test shows to be sound."""
+"""Searches a module with as much of its declared `SYMMETRY` as a test shows to be sound.
+
+If a constant tells some values from the others, only the others are permuted. If the search meets a
+`CHOOSE` whose order may matter, it starts again without the symmetry. So the verdict of `check`
+never rests on a false symmetry. `review` and `mutate` make no such test, and trust the declaration.
+"""
 
 from __future__ import annotations
 

@@ -98,6 +98,12 @@ def explore(
     Raises UsageError for names and numbers that are not allowed, AsymmetricSpec for a spec that
     always depends on the order of such nodes, InternalDisagreement where the engine contradicts
     the reference.
+
+    A resumed search may have other workers, memory and limits, but needs the same code of the spec,
+    parameters and claims. Comments and docstrings may change. Levels that go to disk lie in the
+    checkpoint's folder, or else in `TMPDIR` or `/var/tmp`. The parts that compressed states share
+    cannot go there, and neither can the views of a `VIEW`. Liveness properties need all states
+    uncompressed in this machine's memory, even with a cluster.
     """
     from .attempt import ExplorerOptions
     from .bfs.search import SearchLimits

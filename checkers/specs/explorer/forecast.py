@@ -3,6 +3,9 @@
 In most finite specs the levels rise and fall like a bell: the logarithm of their growth falls in a
 straight line. That line is extended to the end of the search. The margins around its result are
 fitted on built-in models, and `benchmarks/forecast.py` judges them on the others.
+
+Early forecasts are often wrong, and all leave out the time for the disk and for liveness
+properties.
 """
 
 from __future__ import annotations

@@ -84,7 +84,17 @@ class MutantVerdict:
 
     @property
     def outcome(self) -> str:
-        """One of "noticed", "invalid", "undecided", "without effect" and "survives"."""
+        """One of "noticed", "invalid", "undecided", "without effect" and "survives".
+
+        - noticed: a claim fails, a count differs from the manifest's, or the changed class has an
+          error.
+        - invalid: the changed module breaks an `ASSUME`, has no initial state or cannot be
+          evaluated, as with `Head(queue)` without its guard. It does not count in the score.
+        - undecided: its search took too long or too many states, or has left a claim undecided.
+        - without effect: it has the same steps. It is harmless, or matters only in a larger
+          instance.
+        - survives: it has other steps or initial states, and passes all checks.
+        """
         if self.noticed:
             return "noticed"
         if self.is_invalid:

@@ -27,7 +27,19 @@ class ClaimStrength(StrEnum):
 
 
 class FindingKind(StrEnum):
-    """The kinds of findings, the most urgent first."""
+    """The kinds of findings, the most urgent first.
+
+    The first six give the exit status 1, and the others are advice. The values are the `kind` in
+    JSON.
+
+    - VIOLATED: the instance itself does not hold.
+    - LARGER: the claim is violated with a higher bound or more nodes.
+    - FAULT: the claim is violated with a fault that no instance switches on.
+    - TYPES: the claim is true of all values that its variables can have.
+    - PREMISE: the claim's premise, such as the left side of `=>`, is never true, or no run
+      satisfies its assumptions.
+    - UNTESTED: no flaw and no mutant violates the claim.
+    """
 
     VIOLATED = "violated"
     LARGER = "larger"

@@ -153,7 +153,7 @@ def state_machine(
     folder: Path | None = TRACES,
     **parameters: Any,
 ) -> type[SpecMachine]:
-    """Build a Hypothesis state machine that runs a spec and checks all its claims.
+    """Build a Hypothesis state machine that runs a spec and checks its claims.
 
     `TestLease = state_machine(Lease, clients=3).TestCase` is a test with the usual Hypothesis
     settings. `against` is an adapter, or a class that needs none (`DirectAdapter`); it must agree
@@ -165,6 +165,8 @@ def state_machine(
     of that too, and fails if a short search under CPython finds a violation.
 
     Raises UsageError, SpecErrors.
+
+    Hypothesis is much slower than `--engine stateful`, and tests no liveness properties.
     """
     adapter = DirectAdapter(against) if isinstance(against, type) else against
     instance = instantiate(spec, parameters, flaws, properties)

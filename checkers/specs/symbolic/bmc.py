@@ -6,6 +6,10 @@ solver looks for in the same round, so that both report the same at the same dep
 states that are all different goes on to the next level, every reachable state has been covered.
 
 Each round also looks for `lassos` of its length. Without one, a claim of progress is inconclusive.
+
+So this engine is for finding bugs, and seldom says "holds". It leaves out `@refines`,
+`@always_possible`, `@temporal` formulas and deadlocks. A module, or a class with a `@process`,
+therefore passes only with `--no-deadlock`.
 """
 
 from __future__ import annotations

@@ -16,6 +16,10 @@ stays enabled. Otherwise one of the finitely many strong ones is enabled again a
 is taken, and advances: there is no such run. Only its end matters for 2 to 4, so these may assume
 `once` and `faults_stop`. Such a run never takes a *decisive* obligation either: a strong one of
 which each step meets the goal. So 2 and 3 may also assume that none is enabled.
+
+Each part of a ranking is a method that returns a set, a bool, or an int that a parameter bounds.
+The parts are compared in order, so when one falls, the later ones may grow. In
+`ranking=("deciding", "undecided")`, a step that ends `deciding` may add to `undecided`.
 """
 
 from __future__ import annotations

@@ -2,6 +2,10 @@
 
 The invariants are inductive by themselves if they also imply those types. That is known only where
 they state a finite type for each variable, and the step is proved for all values of these.
+
+Such a type is a conjunct that puts the variable in, or makes it a subset of, a finite and constant
+set. The proof ignores `SYMMETRY` and `VIEW`, and takes no step from outside a constraint. A
+liveness property stays inconclusive.
 """
 
 from __future__ import annotations
