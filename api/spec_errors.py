@@ -1,4 +1,9 @@
-"""Errors in a spec as JSON data."""
+"""Errors in a spec as JSON data, which editors and other programs get under `spec_errors`.
+
+Each has `code`, `message`, `help`, `file`, `line`, `column`, `end_line` and `end_column`, with null
+for what it lacks. Lines and columns count from 1, and `end_column` is the first column after the
+mistake. A failure that gives a check the verdict `error` is listed too.
+"""
 
 from __future__ import annotations
 

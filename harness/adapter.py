@@ -4,7 +4,7 @@ An adapter needs `control` and `start`; its session needs `apply`, `project` and
 protocols are optional: their methods are called if they exist.
 
 A session lives in one thread from `start` to `close`, so it may keep thread-bound things such as
-SQLite connections.
+SQLite connections. `ThreadedAdapter` is the exception.
 
 Methods may be coroutines (`AsyncAdapter`): they run on one event loop, which stands still between
 calls, and a call that takes too long is cancelled.
@@ -248,7 +248,8 @@ class Adapter(Protocol):
 
         For a TLA+ module, it has only the constants that the instance sets, those in `grow`, and
         those that the configuration assigns with `=`. Numbers and Booleans come as they are, a set
-        of model values as its size, and any other value as text.
+        of model values as its size, and any other value as text. For the counterexample of a
+        configuration that must fail, they are those of the correct design, in the failing sizes.
         """
 
 
@@ -352,7 +353,11 @@ class ThreadedAdapter(Protocol, metaclass=_DuckTyped):
 
     @property
     def threaded(self) -> bool:
-        """True to run each step in a thread, and to switch between threads inside steps."""
+        """True to run each step in a thread, and to switch between threads inside steps.
+
+        A plain `apply` then runs in a thread of its own, so it must not use anything that is bound
+        to the session's thread. An `async def apply` stays on the event loop.
+        """
 
 
 def concurrency(adapter: object) -> bool | None:
@@ -424,7 +429,14 @@ class LostAnswerAdapter(Protocol, metaclass=_DuckTyped):
 
     @property
     def lost_answers(self) -> bool:
-        """True by default: a commit can succeed while its connection breaks before the answer."""
+        """True by default: a commit can succeed while its connection breaks before the answer.
+
+        The code then gets its driver's error. It passes if it has taken the step once, whatever it
+        answers or raises, or if it undoes the whole step and reports a failure. It fails if it
+        doubles an effect, undoes only a part, or reports success for a step that is not complete.
+        An answer that the spec gives only in other states is a doubt. A step that just stops
+        halfway is listed as not checked, since only a crash can judge it.
+        """
 
 
 def loses_answers(adapter: object) -> bool:

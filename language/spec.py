@@ -27,6 +27,8 @@ class Spec:
     An instance is one state of one instance of the protocol: `TwoPhaseCommit(rms=3)` is an initial
     state, and calling an action steps it, so a spec can be explored in a debugger as it is.
     Parameters are given by keyword (a node set by its size); state variables may be given too.
+    When you step a spec by hand, call its `@start` methods yourself. A false guard then raises
+    `ActionDisabled`, and nothing that a step or a claim has changed is undone.
 
     An annotated attribute is a variable, unless it is a parameter, a flaw, a `ClassVar` or `Final`.
     One like `limit = 3` is a constant if no step changes it. If it is an int, a bool or an

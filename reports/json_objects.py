@@ -223,7 +223,19 @@ def replay_json(replay: ReplaySummary) -> Json:
 
 
 def nodes_json(test: NodeSummary) -> Json:
-    """The JSON object of a campaign or a replay on free nodes."""
+    """The JSON object of a campaign or a replay on free nodes.
+
+    `conform` writes it as a whole. `replay` has it under `nodes` for each trace, and `ci` under
+    `result`. `verdict`, `reason` and `tried` give the outcome and the work in words.
+
+    - `failures` have a `kind`, which is `claim`, `panic`, `answers` or `progress`. `values` are
+      those that the claim reads, `length` counts states, and `run` is the number of the run.
+      `trace` is the saved file, and `replay` the command that repeats it.
+    - `judged`, `lacking`, `reached` and `unreached` are the fields of `ClaimCoverage`.
+    - `steered` has the fields of a `SteeredTrace` for each trace that was to steer the nodes.
+    - `scenarios`, `runs`, `events`, `happened`, `settled` and `answers` are those of `NodeResult`.
+    - `deterministic` is false if the same schedule has given different runs.
+    """
     result = test.result
     return {
         "mode": "nodes",

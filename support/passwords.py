@@ -1,6 +1,9 @@
 """Masks the passwords of database servers in text for people.
 
-Data that Quorate reads back, such as the states of a trace, must not pass through here.
+Data that Quorate reads back, such as the states of a trace, must not pass through here. So a
+password among a spec's values stays in a saved trace. Text that the code under test prints straight
+to the terminal is not masked either. A weak password, such as `postgres`, is masked only in URLs
+and connection strings.
 """
 
 from __future__ import annotations

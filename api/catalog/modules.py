@@ -396,7 +396,15 @@ class ModuleModel(Model):
         return None
 
     def correct_designs(self, failing: Instance, implementation: str) -> Iterator[Instance]:
-        """The code's instance with the failing one's nodes and bounds, then with all its sizes."""
+        """The code's instance in the sizes of a configuration that is meant to fail.
+
+        In the replay of a counterexample, the adapter gets the constants of the correct design. If
+        the failing configuration has `Durable = FALSE`, the code still sees `Durable = TRUE`. Only
+        the nodes and the `grow` constants have the failing values.
+
+        That design may lack the counterexample's first state, as when `Init` reads a constant in
+        which the two differ. So a second one has the failing values of all but the Booleans.
+        """
         if not (name := self.manifest and self.manifest.instance_for(implementation)):
             return
         correct = self.unpinned().for_instance(name)

@@ -231,7 +231,7 @@ class ClassModel(AnyModel):
 
     @functools.cached_property
     def declared_roles(self) -> SpecRoles:
-        """Each role as the nearest manifest that has it declares it."""
+        """A class inherits each line of `[roles]` from the nearest manifest that has that line."""
         tables = (manifest.roles.declared for manifest in reversed(self.lineage))
         return SpecRoles({role: names for table in tables for role, names in table.items()})
 

@@ -93,6 +93,11 @@ def bisect(
 
     The result is true if some version reproduces the trace. With both `good` and `bad`, only the
     versions between them are searched. The spec needs a manifest that names the package.
+
+    A version is good only if it passes `replay --fixed`. On a counterexample, it is bad if it has
+    the mistake, and neither good nor bad if it only differs from the spec. So to find the fix of a
+    mistake in the design, repair the spec first. On a correct run, such as one that `conform` has
+    saved for a divergence, a version is bad if it leaves the run or raises an exception.
     """
     loaded = _loaded(trace, model, cfg)
     _require_importable(loaded.model)

@@ -78,7 +78,12 @@ class ClaimsInCode:
         return ClaimsVerdict.PARTLY_JUDGED if self.holding else ClaimsVerdict.NOT_JUDGED
 
     def document(self) -> Json:
-        """The JSON object."""
+        """The value of `claims` in the JSON of `conform` and `replay`, if the code has diverged.
+
+        `broken` and `hold` list the claims that are false and true in the code's state. A claim in
+        `may_be_broken` reads variables that the adapter hides, and is false if these have the
+        spec's values. `not_judged` is `unjudged`, so it has those claims too.
+        """
         return {
             "verdict": self.verdict.value,
             "broken": [claim.name for claim in self.broken if not claim.assumed],

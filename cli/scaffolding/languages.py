@@ -26,6 +26,7 @@ class NodeLanguage:
     implementation: Mapping[str, str | list[str]]
     """The keys of the manifest that attach the code."""
     toolchain: str
+    """The oldest version that builds the project, which needs only its standard library."""
     tools: tuple[str, ...] = ()
     """The commands of the toolchain that must be on the PATH."""
     commands: Mapping[str, str] = field(default_factory=dict)

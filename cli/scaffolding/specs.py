@@ -57,7 +57,9 @@ def plan_for_spec(path: Path) -> ProjectScaffold:
 def _new_root(spec: Path) -> Path | None:
     """The current folder, if a project has to be made: that is where the user's code is found.
 
-    A home folder holds many projects, and is none itself.
+    So `init specs/Lock.tla` writes `pyproject.toml` here, unless one stands above the spec. For an
+    absolute path, it goes beside the spec. It does in a home folder too, which holds many projects
+    and is none itself.
     """
     is_project = not spec.is_absolute() and Path.cwd() != Path.home()
     return Path() if is_project and _project_above(spec) is None else None

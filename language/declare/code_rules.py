@@ -92,7 +92,11 @@ def permits(action: str) -> Callable[[F], F]:
     """A condition that clients keep: free nodes get this request only while it is true.
 
     It takes the spec and any of the action's parameters. Leave out what the code has to check.
-    For an action of the kind `crash`, it states the failures that the design tolerates.
+    If it raises `CannotJudge`, or reads what the nodes do not report, the request is permitted.
+
+    For an action of the kind `crash`, it states the failures that the design tolerates. With the
+    option `failing_writes`, no other node then crashes while the writes of one fail, since that one
+    may stop at any time.
     """
     if not isinstance(action, str):
         raise UsageError('write @permits("add_server"), with the name of a request')

@@ -214,7 +214,11 @@ action = _step_marker(
     Kind.INTERNAL,
     "A step that a node takes by itself. Its parameters take all values of their types."
     '\n\nEach decorator of steps takes `by`, as in `@action(by="coordinator")`. That is the role or'
-    " the parameter on whose lifeline diagrams draw the step.",
+    " the parameter on whose lifeline diagrams draw the step, and it can also name a field of the"
+    " step's message. It does not change what the spec means. Without `by`, a step is drawn at its"
+    ' node, or at the subject of its docstring, as in "The coordinator tells a participant".'
+    "\n\nThe arrow of a message takes its ends from fields such as `sender` and `receiver`. To"
+    " choose them yourself, give the message a method `route()` that returns the two nodes.",
 )
 request = _step_marker(
     Kind.REQUEST,

@@ -65,7 +65,8 @@ def needs_flaws(spec: type, parameters: Mapping[str, Any]) -> bool:
     """Return True if the methods of the classes of flaws take part in an instance.
 
     They do if a switch or one of their parameters is set or redeclared, or if a subclass of the
-    correct spec calls a method that only they have.
+    correct spec calls a method that only they have. A call from a `@property`, or from a function
+    outside the class, does not count.
     """
     combined = _with_flaws(spec)
     for owner in combined.__mro__:

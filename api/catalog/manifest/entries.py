@@ -39,7 +39,11 @@ class ManifestSpecEntry:
     inductive: tuple[str, ...] = ()
     """Invariants that the engines `induction` and `prove` prove together."""
     flawed: str = ""
-    """`module:Class` of a subclass with the known mistakes; the module is beside the manifest."""
+    """`module:Class` of a subclass with the known mistakes; the module is beside the manifest.
+
+    Its variables are always part of the state. Its methods run if a flaw is on, if one of its
+    parameters is changed, or if a subclass of the spec calls a method that only it has.
+    """
     invariants: tuple[str, ...] = ()
     """Modules whose claims are all checked. `@named` can give a function another name.
 
@@ -93,7 +97,8 @@ class ImplementationEntry:
     instance: str = ""
     """The instance to test the code in, even a large one. Small instances that differ from it only
     in node counts and bounds are tested too. The default is every instance without flaws that holds
-    and has at most 5,000 states."""
+    and has at most 5,000 states. A TLA+ module has the configuration of this instance, or else of
+    the first that is to hold, without its `SYMMETRY` and `VIEW`."""
     parameters: Mapping[str, Setting] = dataclasses.field(default_factory=dict)
     """Values that replace those of each instance while this code is tested."""
     expected: str = "conforms"

@@ -3,7 +3,8 @@
 States count as one if they differ only in parts that cannot influence a guard, an assertion, a
 constraint or a claim. Such parts are computed on only one run to each state, so an error in
 computing them can go unseen. No part is left out for a liveness property, but symmetry still
-applies to it. Partial order reduction is used only if nothing is left out.
+applies to it. Partial order reduction is used only if nothing is left out, and for a module only
+once its search has passed `TRIAL_STATES`.
 
 A claim that reads a variable keeps it in, and `TypeOK` usually reads all. So a large search for all
 claims takes turns with one for the claims that allow more reduction.

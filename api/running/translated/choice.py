@@ -39,7 +39,12 @@ def always_compiles() -> bool:
 
 @dataclass
 class OutlineCheck:
-    """The check of an instance that `is_translatable`."""
+    """The check of an instance that `is_translatable`.
+
+    Only the engine `explore` uses a module's `SYMMETRY` and `VIEW`. The solvers are refused if the
+    module cannot be compiled, whereas `swarm` then runs in the evaluator. `swarm` judges only the
+    forms of liveness that need no automaton, and only in a compiled module without fairness.
+    """
 
     engine: str
     model: Model

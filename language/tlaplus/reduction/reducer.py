@@ -41,7 +41,10 @@ _SAMPLE = 4000  # successors
 class ModuleReducer:
     """See `Reducer`. A declared `VIEW` stays as it is, and a declared `SYMMETRY` is tested.
 
-    If it `_derives`, it also looks for a view, and for further symmetric sets.
+    If it `_derives`, it also looks for a view, and for further symmetric sets. These are model
+    values or strings that no constant tells apart, up to the 362,880 permutations of nine values
+    in all. It derives nothing for a module that draws at random, has a `POSTCONDITION`, or depends
+    on the search through `TLCGet` or `TLCSet`.
     """
 
     _whole: Specification

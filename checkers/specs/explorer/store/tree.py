@@ -1,4 +1,7 @@
-"""The memory of the tree that turns wide states into keys (`kernels/tree.py`)."""
+"""The memory of the tree that turns wide states into keys (`kernels/tree.py`).
+
+The tree cannot move to disk. Under a `VIEW`, it also holds every view that the search has found.
+"""
 
 from __future__ import annotations
 
