@@ -34,7 +34,7 @@ from quorate.reports.summaries import ConformanceSummary, FlawVerdict, ReplayPai
 from quorate.support.coverage_py.forks import is_measuring
 from quorate.support.errors import UsageError
 from quorate.support.limits import Limit, is_lasting, kind_of
-from quorate.support.omissions import OmissionClass, OmissionKind, SourceLine, sentences
+from quorate.support.omissions import OmissionClass, OmissionKind, SourceLine, Variant, sentences
 from quorate.support.plurals import counted
 from quorate.support.processes import was_task_interrupted
 from quorate.support.results import Status, TestedCode
@@ -419,12 +419,16 @@ def _divergence_names(report: conform.ConformanceReport) -> Iterator[str]:
 
 
 def _with_bugs_known(test: ConformanceSummary) -> ConformanceSummary:
-    """The test with its further bugs as information, since the manifest lists them."""
+    """The test with its further bugs as information, since the manifest lists them.
+
+    A campaign ends at a failure. That is a doubt here, since the gate would pass on less work.
+    """
     omissions = tuple(
         replace(omission, is_doubt=False) if omission.class_ is OmissionClass.BUG else omission
         for omission in test.omissions
     )
-    return replace(test, omissions=omissions)
+    unrun = Variant.BEHIND_KNOWN_BUG.each(stage.value for stage in test.result.ruled_out)
+    return replace(test, omissions=(*omissions, *unrun))
 
 
 def _with_divergence(

@@ -310,6 +310,7 @@ class Variant(BaseKind):
 
     CUT_SHORT = auto()
     UNTESTED_WORK = auto()
+    BEHIND_KNOWN_BUG = auto()
 
     UNDELAYED_TEST = auto()
     FEWER_SCHEDULES = auto()

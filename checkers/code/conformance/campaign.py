@@ -315,6 +315,7 @@ class _Campaign:
             result,
             reasons=tuple(dict.fromkeys(reasons)),
             stages=tuple(self._tasks.ran),
+            ruled_out=tuple(self._tasks.ruled_out),
             interface=interface_of(work.adapter),
             saved_failures=work.repeated,
             further_seeds=self._tasks.further_seeds,

@@ -237,6 +237,8 @@ class Conformance:
     """The reasons why coverage is incomplete."""
     stages: tuple[CampaignStage, ...] = (CampaignStage.TRANSITIONS,)
     """The stages that ran."""
+    ruled_out: tuple[CampaignStage, ...] = ()
+    """The stages that were left out, wholly or in part, because the code had already failed."""
     failed_stage: CampaignStage | None = None
     """The stage that found the divergences."""
     transitions: TransitionCoverage = field(default_factory=TransitionCoverage)

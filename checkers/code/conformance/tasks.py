@@ -64,6 +64,7 @@ class Tasks:
     def __init__(self, work: CampaignWork, kind_of: Callable[[Work], type[Search]]) -> None:
         self.all: list[Task] = []
         self.ran: list[CampaignStage] = []
+        self.ruled_out: list[CampaignStage] = []
         self.further_seeds = 0
         self._work = work
         self._kind_of = kind_of
@@ -105,6 +106,8 @@ class Tasks:
                 task = Task(part, self._kind_of(part.work), is_extra)
                 task.has_begun = not self._work.deadline.is_over
                 self._take(task, partial(task.run, self._work))
+            elif not is_extra and part.work.stage not in self.ruled_out:
+                self.ruled_out.append(part.work.stage)
 
     def soak(self) -> None:
         """Repeat the random parts with further seeds: until the time limit, or a few times."""

@@ -90,6 +90,19 @@ def test_code_is_judged(quorate: Quorate, code: str, about: str, status: int, to
         assert verdict == ("mistaken" if code == STEALS else "correct")
 
 
+def test_a_known_bug_does_not_hide_the_later_stages_in_silence(quorate, monkeypatch) -> None:
+    monkeypatch.setenv("QUORATE_COUNTS", "runs=0,guard_steps=200")
+    known = f"{KNOWN}divergences = {KEPT_HOLDERS}"
+    put(KEEPS, known)
+    ran = quorate("ci", "--json", "-")
+    doubts = [(doubt["kind"], doubt["subject"]) for doubt in ran.json["doubts"]]
+    assert (ran.status, doubts) == (3, [("unrun_stage", "guards")])
+    put(
+        KEEPS, f'{known}\n[[accepted_doubts]]\nkind = "unrun_stage"\nbecause = "it is being mended"'
+    )
+    assert quorate("ci").status == 0
+
+
 @pytest.mark.parametrize(
     ("closed", "judged"),
     [
