@@ -7,8 +7,8 @@ enumerations and dataclasses.
 
 from __future__ import annotations
 
-from collections import deque
-from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
+from collections import defaultdict, deque
+from collections.abc import Callable, Collection, Hashable, Iterator, Mapping, Sequence
 from collections.abc import Set as AbstractSet
 from enum import Enum
 from typing import Any
@@ -32,6 +32,7 @@ from .formatting import is_record, record_fields
 from .partial_states import IGNORE, AnyOf
 
 Pairs = list[tuple[Any, Any]]
+_GIST_DEPTH = 3  # The code's objects may refer to each other in a circle.
 
 
 class ForeignValue:
@@ -54,7 +55,7 @@ def stands_for(item: Any, value: Value) -> bool:
         return _is_scalar(item, value)
     if isinstance(value, TlaSet):
         elements = elements_of(item)
-        return elements is not None and cover_each_other(elements, value, stands_for)
+        return elements is not None and cover_each_other(elements, value, stands_for, _gist)
     if (pairs := entries_of(item, value)) is None:
         return False
     ours = as_mapping(value)
@@ -89,11 +90,10 @@ def names_in(item: Any, value: Value) -> Iterator[tuple[Any, str | Node]]:
     if isinstance(value, str | Node):
         yield item, value
     elif isinstance(value, TlaSet):
-        members = list(value)
-        for element in elements_of(item) or ():
-            if (own := next((x for x in members if stands_for(element, x)), None)) is not None:
-                members.remove(own)
-                yield from names_in(element, own)
+        elements = elements_of(item) or []
+        owners = matching(elements, value, stands_for, _gist) or {}
+        for at in sorted(owners):
+            yield from names_in(elements[at], owners[at])
     else:
         ours = as_mapping(value)
         for key, part in entries_of(item, value) or ():
@@ -109,7 +109,8 @@ def is_literal(item: Any, value: Value) -> bool:
         return item is not None
     if isinstance(value, TlaSet):
         elements = elements_of(item) or []
-        return len(elements) == len(value) and cover_each_other(elements, value, _is_literally)
+        is_as_long = len(elements) == len(value)
+        return is_as_long and cover_each_other(elements, value, _is_literally, _gist)
     if isinstance(value, TlaFunction) and table.row(item) is not None:
         return False
     return _pair_up(entries_of(item, value) or [], as_mapping(value), _is_literally)
@@ -134,14 +135,54 @@ def _is_scalar(item: Any, value: int | str | Node) -> bool:
     return table.is_model_value(item, name) if isinstance(value, Node) else item == name
 
 
+def _gist(item: Any) -> Hashable:
+    """Something that a value has in common with most ways to write it, and with few others."""
+    return tuple(sorted(_scalars(item, _GIST_DEPTH)))
+
+
+def _scalars(item: Any, depth: int) -> Iterator[str]:
+    if isinstance(item, Enum):
+        item = item.value if isinstance(item, int | str) else item.name
+    if isinstance(item, int):
+        yield str(item)
+    elif isinstance(item, str | Node):
+        if not is_no_value(item):
+            yield (item.name if isinstance(item, Node) else item).casefold()
+    elif depth:
+        for part in _parts(item):
+            yield from _scalars(part, depth - 1)
+
+
+def _parts(item: Any) -> Collection[Any]:
+    if isinstance(item, Mapping):
+        return item.values()
+    if isinstance(item, list | tuple | deque | AbstractSet):
+        return item
+    return [part for _, part in record_fields(item)]
+
+
 def matching(
-    items: Sequence[Any], values: Collection[Any], fits: Callable[[Any, Any], bool]
+    items: Sequence[Any],
+    values: Collection[Any],
+    fits: Callable[[Any, Any], bool],
+    hint: Callable[[Any], Hashable] = type,
 ) -> dict[int, Any] | None:
-    """Give each value the position of an item of its own that fits it, if that is possible."""
+    """Give each value the position of an item of its own that fits it, if that is possible.
+
+    The items with the same `hint` as a value are tried first. That only saves time: without it,
+    a set of hundreds of messages would need a comparison of every pair.
+    """
     owners: dict[int, Any] = {}
+    alike = defaultdict(list)
+    for at, item in enumerate(items):
+        alike[hint(item)].append(at)
+
+    def candidates(value: Any) -> Iterator[int]:
+        yield from (at for at in alike[hint(value)] if at not in owners)
+        yield from sorted(range(len(items)), key=owners.__contains__)  # free ones first
 
     def assign(value: Any, tried: set[int]) -> bool:
-        for at in sorted(range(len(items)), key=owners.__contains__):  # free ones first
+        for at in candidates(value):
             if at not in tried and fits(items[at], value):
                 tried.add(at)
                 if at not in owners or assign(owners[at], tried):
@@ -153,10 +194,13 @@ def matching(
 
 
 def cover_each_other(
-    items: Sequence[Any], values: Collection[Value], fits: Callable[[Any, Value], bool]
+    items: Sequence[Any],
+    values: Collection[Value],
+    fits: Callable[[Any, Value], bool],
+    hint: Callable[[Any], Hashable] = type,
 ) -> bool:
     """True if each item fits a value, and each value has an item of its own."""
-    owners = matching(items, values, fits) if len(items) >= len(values) else None
+    owners = matching(items, values, fits, hint) if len(items) >= len(values) else None
     if owners is None:
         return False
     repeated = (item for at, item in enumerate(items) if at not in owners)
