@@ -65,7 +65,7 @@ def judge_replay(
         return of_correct(about, result)
     if correct is None or result.outcome is correct.outcome is Outcome.REPRODUCED:
         return of_correct(about, correct or result)
-    if has_mistake(correct) or same_end(result, correct):
+    if has_mistake(correct) or shows_no_switch(result, correct):
         return of_correct(about, correct)
     if result.outcome is Outcome.REPRODUCED:
         end = f"to the violation of {about.property}" if about.property else "to its end"
@@ -169,9 +169,14 @@ def _place(result: ReplayResult | LaterDivergence) -> str:
     return step_place(result.step, result.label)
 
 
-def same_end(one: ReplayResult, other: ReplayResult) -> bool:
-    """Return True if two replays of a trace ended in the same way at the same step."""
-    return _end(one) == _end(other)
+def shows_no_switch(flawed: ReplayResult, correct: ReplayResult) -> bool:
+    """Return True if the code did nothing else with a trace's flaws than without them.
+
+    The replays then end alike. Or the code's own choices have never led to the flawed step, which
+    leaves open only the replay that expects that step.
+    """
+    is_unshown = flawed.finding is not None and flawed.finding.evidence is FlawEvidence.NOT_SHOWN
+    return _end(flawed) == _end(correct) or (is_unshown and flawed.outcome is Outcome.INCONCLUSIVE)
 
 
 def _end(result: ReplayResult) -> tuple[object, ...]:

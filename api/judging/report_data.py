@@ -15,7 +15,7 @@ from quorate.checkers.errors import SpecProblem
 from quorate.checkers.result import PYTHON, PropertyVerdict
 from quorate.checkers.specs.line_coverage import line_coverage
 from quorate.checkers.specs.review.result import ReviewResult
-from quorate.harness.judgement import ReplayVerdict, judge_replay, of_correct, same_end
+from quorate.harness.judgement import ReplayVerdict, judge_replay, of_correct, shows_no_switch
 from quorate.harness.lockstep.steps import BY_ENVIRONMENT
 from quorate.harness.replay import ReplayResult
 from quorate.harness.user_errors import is_own
@@ -389,7 +389,7 @@ def _replayed(
             raise UsageError(result.reason)
     replays = {}
     readings = {}
-    title = CODE if same_end(flawed, correct) else CORRECT
+    title = CODE if shows_no_switch(flawed, correct) else CORRECT
     if title == CORRECT:
         replays[FLAWED] = flawed.along(loaded.trace)
         readings[FLAWED] = judge_replay(about, flawed, correct)

@@ -233,3 +233,40 @@ def test_background_work_is_held_against_both_designs(quorate, send, expected):
     assert quorate("check", spec, "--flaw", "marks_early").status == 1
     ran = quorate(*FIXED)
     assert finding(ran) == expected, ran
+
+
+WITH_FLAW = """
+[model]
+name = "outbox"
+spec = "outbox:Outbox"
+title = "An outbox"
+
+[[instances]]
+name = "right"
+parameters = {{ orders = 2 }}
+
+[[instances]]
+name = "early"
+parameters = {{ orders = 2 }}
+flaws = ["marks_early"]
+expected = "violated"
+violates = "{claim}"
+
+[[implementations]]
+name = "shop"
+adapter = "adapter:Adapter"
+"""
+
+
+@pytest.mark.slow
+def test_code_without_a_switch_stays_cleared_if_other_runs_are_too_many(quorate, monkeypatch):
+    monkeypatch.setattr("quorate.checkers.code.replays.following._RUNS", 0)
+    write(Path(), "shop.py", outbox.CODE)
+    write(Path(), "adapter.py", outbox.ADAPTER)
+    spec = write(Path(), "outbox.py", MARKS_EARLY)
+    (violation,) = quorate("check", spec, "--flaw", "marks_early", "--json", "-").json["violations"]
+    write(Path(), "manifest.toml", WITH_FLAW.format(claim=violation["property"]))
+    write(Path(), "pyproject.toml", '[tool.quorate]\nmanifests = ["manifest.toml"]\nworkers = 1')
+    ran = quorate("ci", "--json", "-")
+    (replay,) = (one for one in ran.json["implementations"] if one["engine"] == "replay")
+    assert (replay["standing"], replay["result"]["verdict"]) == ("expected", "correct"), ran
