@@ -15,6 +15,8 @@ from quorate.support.suggestions import unknown
 
 from ..terminal.status import guarded, tell
 
+__all__ = ["PAGES", "command", "expanded"]
+
 PAGES = (
     *("docs/**/*.md", "*.md", "*/*.md"),
     *("models/*/*.md", "examples/*/*.md", "checkers/specs/measure/*.md"),

@@ -25,7 +25,7 @@ TURNS = ("turns.py:Turns", "--set", "clients=3", "--against", "turns_adapter.py:
 def files(quorate: Quorate) -> None:
     """The files of the page, in the folder that the test is in."""
     found = re.findall(r"<!-- file: (\S+) -->\n```python\n(.*?)```", PAGE, re.DOTALL)
-    assert len(found) == 4
+    assert len(found) == 5
     for name, text in (*found, *project_files("turns")):
         write(Path(), name, text)
 

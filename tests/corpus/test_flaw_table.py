@@ -9,11 +9,13 @@ from __future__ import annotations
 import dataclasses
 import functools
 import re
+import shutil
 from collections.abc import Iterable, Iterator
 from pathlib import Path
 
 import pytest
 
+from quorate.api.catalog.built_in import CORPUS
 from quorate.api.catalog.flaws import corpus_file, source_of
 from quorate.api.catalog.manifest import InstanceEntry, Manifest, load
 from quorate.api.catalog.model import Model
@@ -141,6 +143,8 @@ def test_the_states_that_a_recording_notes_are_in_the_table(
     monkeypatch.setattr(corpus, "expected_traces", lambda: iter(only))
     monkeypatch.setattr(flaws, "CORPUS", tmp_path)
     assert corpus.record(tmp_path) is Status.HOLDS
+    parting = only[0][2].with_name("parting.txt")
+    shutil.copy(CORPUS / parting, tmp_path / parting)
     header = read_document(tmp_path / only[0][2]).required_header()
     limits = CheckLimits()
     report = run(
