@@ -182,6 +182,7 @@ class _Campaign:
         self._saved = first_failure(work)
         if self._saved and (options.fail_fast or options.quick):
             tasks.ran.append(self._saved.stage)
+            tasks.ruled_out += options.stages
             return
         tasks.take_first(self._transitions)
         parts = list(work.plan.later_parts())

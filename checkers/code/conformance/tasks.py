@@ -37,6 +37,8 @@ class Task:
     has_begun: bool = False
     is_late: bool = False
     """True if the time limit has left some of its work undone."""
+    has_skipped: bool = False
+    """True if a finding has left some of its instances untested."""
 
     def rules_out(self, stage: CampaignStage) -> bool:
         """True if it has a failure after which a stage need not run."""
@@ -55,6 +57,7 @@ class Task:
             search.run()
             self.is_late |= search.is_late
             if search.finding is not None:
+                self.has_skipped = at + 1 < len(starts)
                 return
 
 
@@ -102,12 +105,15 @@ class Tasks:
     def take_each(self, parts: Iterable[Part], *, is_extra: bool = False) -> None:
         """Take some parts, but for those that a failure makes needless."""
         for part in parts:
-            if not any(task.rules_out(part.work.stage) for task in self.all):
+            stage = part.work.stage
+            is_skipped = any(task.rules_out(stage) for task in self.all)
+            if not is_skipped:
                 task = Task(part, self._kind_of(part.work), is_extra)
                 task.has_begun = not self._work.deadline.is_over
                 self._take(task, partial(task.run, self._work))
-            elif not is_extra and part.work.stage not in self.ruled_out:
-                self.ruled_out.append(part.work.stage)
+                is_skipped = task.has_skipped
+            if is_skipped and not is_extra and stage not in self.ruled_out:
+                self.ruled_out.append(stage)
 
     def soak(self) -> None:
         """Repeat the random parts with further seeds: until the time limit, or a few times."""

@@ -97,6 +97,8 @@ def test_a_known_bug_does_not_hide_the_later_stages_in_silence(quorate, monkeypa
     ran = quorate("ci", "--json", "-")
     doubts = [(doubt["kind"], doubt["subject"]) for doubt in ran.json["doubts"]]
     assert (ran.status, doubts) == (3, [("unrun_stage", "guards")])
+    for option in ("--quick", "--fail-fast"):  # These end at the failure that has just been saved.
+        assert quorate("ci", option).status == 3
     put(
         KEEPS, f'{known}\n[[accepted_doubts]]\nkind = "unrun_stage"\nbecause = "it is being mended"'
     )
