@@ -170,13 +170,13 @@ def _place(result: ReplayResult | LaterDivergence) -> str:
 
 
 def shows_no_switch(flawed: ReplayResult, correct: ReplayResult) -> bool:
-    """Return True if the code did nothing else with a trace's flaws than without them.
+    """Return True if switching a trace's flaws on has made no visible difference to the code.
 
-    The replays then end alike. Or the code's own choices have never led to the flawed step, which
-    leaves open only the replay that expects that step.
+    Usually the two replays then end alike. But if the code makes its own choices, and has avoided
+    the flawed step in a sample of runs, the replay that expects that step is inconclusive.
     """
-    is_unshown = flawed.finding is not None and flawed.finding.evidence is FlawEvidence.NOT_SHOWN
-    return _end(flawed) == _end(correct) or (is_unshown and flawed.outcome is Outcome.INCONCLUSIVE)
+    is_sample = any(omission.kind is OmissionKind.SAMPLE for omission in flawed.omissions)
+    return _end(flawed) == _end(correct) or (is_sample and flawed.outcome is Outcome.INCONCLUSIVE)
 
 
 def _end(result: ReplayResult) -> tuple[object, ...]:

@@ -274,7 +274,7 @@ class ReplayFollower:
         if plain.finding is not None and plain.finding.evidence is FlawEvidence.CORRECT:
             return omitting(plain, [_OTHER_RUNS])
         detail = "it leaves the trace by a choice of its own, and no other run was found to test it"
-        return self._not_shown(plain, detail)
+        return omitting(self._not_shown(plain, detail), [_OTHER_RUNS])
 
     def _not_shown(self, plain: ReplayResult, detail: str) -> ReplayResult:
         ended = self._ended(plain, Outcome.INCONCLUSIVE, detail)
