@@ -140,14 +140,15 @@ def _gist(item: Any) -> Hashable:
     return tuple(sorted(_scalars(item, _GIST_DEPTH)))
 
 
-def _scalars(item: Any, depth: int) -> Iterator[str]:
+def _scalars(item: Any, depth: int) -> Iterator[int]:
+    """Yield the hashes of the numbers and names in an item."""
     if isinstance(item, Enum):
         item = item.value if isinstance(item, int | str) else item.name
     if isinstance(item, int):
-        yield str(item)
+        yield hash(item)
     elif isinstance(item, str | Node):
         if not is_no_value(item):
-            yield (item.name if isinstance(item, Node) else item).casefold()
+            yield hash(folded(item.name if isinstance(item, Node) else item))
     elif depth:
         for part in _parts(item):
             yield from _scalars(part, depth - 1)
