@@ -30,7 +30,7 @@ _USUAL_ADVICE = {
     Code.ALIAS: "take a copy, as with `list(...)`, or read the variable again",
     Code.ORDER: "use `choose(...)` or `sorted(...)`",
     Code.NAME: "declare the name, or correct its spelling",
-    Code.DECLARATION: "declare it as in docs/reference/language.md",
+    Code.DECLARATION: "declare it as in docs/language.md",
     Code.NONE: "test it first: `if ... is not None:`",
     Code.CALL: "write out exactly the arguments that it takes, without `*` or `**`",
     Code.RANGE: "use smaller numbers",

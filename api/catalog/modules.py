@@ -403,7 +403,8 @@ class ModuleModel(Model):
         the nodes and the `grow` constants have the failing values.
 
         That design may lack the counterexample's first state, as when `Init` reads a constant in
-        which the two differ. So a second one has the failing values of all but the Booleans.
+        which the two differ. So a second design follows, in which only the Boolean constants keep
+        their correct values.
         """
         if not (name := self.manifest and self.manifest.instance_for(implementation)):
             return

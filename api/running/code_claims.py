@@ -82,7 +82,7 @@ class ClaimsInCode:
 
         `broken` and `hold` list the claims that are false and true in the code's state. A claim in
         `may_be_broken` reads variables that the adapter hides, and is false if these have the
-        spec's values. `not_judged` is `unjudged`, so it has those claims too.
+        spec's values. `not_judged` lists every claim without a verdict, including those.
         """
         return {
             "verdict": self.verdict.value,

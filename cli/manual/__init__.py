@@ -27,6 +27,7 @@ _INDEX = "## The manual\n"
 _PAGE_HELP = "A name such as start or reference/system, or a path such as docs/start.md."
 _FOOTER = """\
 The pages are Markdown files in {docs}
+Those files lack the entries for names, keys and doubts, which only this command prints.
 The projects to copy are in {examples}\
 """
 
@@ -70,5 +71,5 @@ def _find(page: str) -> Path:
 
 
 def _name(link: str) -> str:
-    path = re.sub(r"^(\.\./)*(docs/)?", "", link.partition("#")[0])
+    path = re.sub(r"^(\.\.?/)*(docs/)?", "", link.partition("#")[0])
     return path.removesuffix(".md").rstrip("/")

@@ -58,8 +58,8 @@ def _new_root(spec: Path) -> Path | None:
     """The current folder, if a project has to be made: that is where the user's code is found.
 
     So `init specs/Lock.tla` writes `pyproject.toml` here, unless one stands above the spec. For an
-    absolute path, it goes beside the spec. It does in a home folder too, which holds many projects
-    and is none itself.
+    absolute path, it goes beside the spec. The same holds if the current folder is the user's
+    home, which holds many projects and is none itself.
     """
     is_project = not spec.is_absolute() and Path.cwd() != Path.home()
     return Path() if is_project and _project_above(spec) is None else None

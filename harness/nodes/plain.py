@@ -83,7 +83,7 @@ class PlainNode(FreeNode):
         self._cluster.reaction.timers[timer] = milliseconds
 
     def store(self, value: object) -> None:
-        """Replace the node's durable state. A crash can come between a `send` and this call.
+        """Replace the node's durable state.
 
         With the option `failing_writes`, it sometimes raises OSError.
         """

@@ -4,9 +4,9 @@ A state has whole variables, and one that is left out is not compared. If the sp
 a value, `result` must be that value or `{"#ignore":true}`. A program may report a hang itself, as
 `{"hang":"text"}` with the stack, once the `seconds` of `start` have passed.
 
-With the option `clock`, each line without an `id` is answered at rest, and `advance` may have
-`project` as `apply` does. An `advance` with an `id` that is not `alone` should fire its timers even
-while a file call is under way, since Quorate may be holding that call.
+With the option `clock`, the program answers a line without an `id` only once its code has nothing
+more to do, and `advance` may have `project` as `apply` does. If an `advance` has an `id` and lacks
+`"alone":true`, its timers should fire even during a file call, since Quorate may be holding that.
 """
 
 from __future__ import annotations

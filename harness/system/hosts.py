@@ -99,9 +99,9 @@ def host(
     `name`, and `folder`, a `Path` that outlasts crashes. With `each`, there is one host for every
     member of that set of the spec. `crash` and `restart` name the actions that concern the host.
 
-    A crash or a restart that no host names concerns the hosts that name no action: those with
-    `each` if the step has arguments, and else the only one without `each`. The first argument that
-    is a host's name selects that host.
+    You can often leave `crash` and `restart` out. A step such as `crash(server2)` then strikes
+    the host of that name among those with `each`, and a step without arguments strikes the only
+    host without `each`. Hosts that name their actions are struck by no others.
 
     The adapter's attribute stands for the host's present object, and is false while the host is
     down. Its methods run inside the host, but those of an object behind it do not, as in

@@ -298,9 +298,9 @@ class Interleaving:
     def document(self) -> dict[str, Any]:
         """The JSON object.
 
-        `"preemptions": 2` says that every order of the threads with up to two was tried, or one
-        that differs only in work on unrelated data. `complete` needs `--lines`, each library that
-        ran beside another thread to be named, and no sampled times or random values.
+        `"preemptions": 2` says that every order of the threads with up to two preemptions was
+        tried, or one that differs only in work on unrelated data. `complete` needs `--lines`, a
+        `--library` for each that ran beside another thread, and no sampled times or random values.
         `shared_process` says that runs shared a process, where a global or a cache can hide a race.
         `statements` has the first and the last 500 rows of `traces/statements.py`.
         """

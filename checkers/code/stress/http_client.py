@@ -8,7 +8,7 @@ number. `{session}` is the result of the operation `session`, which a client cal
 needs one, and again after the status 410. Without that operation, it is the client's number.
 
 For a `cas` without `result`, the status 2xx means success if the answer is empty. If `refused` has
-a status below 500, it means success unless the answer is 0 or contains `false`.
+a status below 500, 2xx means success unless the answer is 0 or contains `false`.
 """
 
 from __future__ import annotations

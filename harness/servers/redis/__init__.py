@@ -1,7 +1,7 @@
 """Redis, by versions 2 and 3 of its wire protocol, RESP.
 
-Each command on data is a point, also within a pipeline. A script, a function, and all from `MULTI`
-to `EXEC` are one point each.
+Another task or a crash can come before each command on data, also within a pipeline. A script, a
+function, and all from `MULTI` to `EXEC` run without a break.
 
 Virtual time governs the expiry of keys, the timeouts of blocking commands, `TIME`, the ids of
 `XADD` and the idle times of pending entries, also inside scripts. The expiry of a hash's fields
