@@ -60,7 +60,7 @@ _WORKERS_HELP = (
 )
 _INSTANCE_HELP = "Test only in this instance. Default without --set: all small ones that hold."
 _STAGES_HELP = f"{STAGES_HELP} With --instance, --set or --cover, all but larger."
-_BEYOND_HELP = "Try every step that the spec forbids, not only those that would break a claim."
+_BEYOND_HELP = "Ask for each step in every state that forbids it, also if no claim would break."
 _STATES_HELP = (
     "Stop as inconclusive if the spec has more than N states. "
     f"Default without --instance, --set and --time-limit: {STATES:,}."

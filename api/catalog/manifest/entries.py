@@ -122,7 +122,7 @@ class ImplementationEntry:
     other_instances: tuple[str, ...] = ()
     """The instances to test beside `instance`, in place of the small ones that resemble it."""
     beyond: bool = False
-    """If true, the code is asked for every step that the spec forbids, as with `--beyond`."""
+    """If true, each step is asked for in every state that forbids it, as with `--beyond`."""
     background: tuple[str, ...] = ()
     """The actions that a program takes by itself, when a timer fires or a worker wakes."""
     folders: Mapping[str, Setting] = dataclasses.field(default_factory=dict)
