@@ -212,3 +212,36 @@ def test_a_doubt_of_many_tests_is_listed_once(pytester):
     assert brief.count("no trace was given") == 1
     assert "PASSED 6 tests, which -v lists - accepted doubt: " in brief
     assert pytester.runpytest_subprocess("-v").stdout.str().count("no trace was given") == 6
+
+
+APART = """
+from typing import Annotated
+
+from quorate.language import Bag, Spec, action, at_most, invariant, require
+
+
+class Apart(Spec):
+    left: int = 0
+    right: int = 0
+    unused: Annotated[Bag[bool], at_most(2)] = Bag()
+
+    @action
+    def add_left(self) -> None:
+        require(self.left < 2)
+        self.left += 1
+
+    @action
+    def add_right(self) -> None:
+        require(self.right < 2)
+        self.right += 1
+
+    @invariant
+    def empty(self) -> bool:
+        return not self.unused
+"""
+
+
+def test_steps_that_a_reduction_skips_are_still_steps(quorate):
+    write(Path(), "apart.py", APART)
+    ran = quorate("check", "apart.py", "--partial-order", "--json", "-")
+    assert (ran.status, ran.json["distinct_states"], ran.json["doubts"]) == (0, 1, []), ran
