@@ -341,6 +341,9 @@ class Bag(MutableCollection, Generic[T]):
     _items: dict[Any, int]
     _container = dict
 
+    def __init__(self) -> None:
+        self._items = {}
+
     def frozen(self) -> Value:
         return FrozenBag({key: self._items[key] for key in sorted(self._items, key=order_key)})
 
