@@ -360,7 +360,7 @@ def _stands_still(model: Model, settings: CheckSettings, result: CheckResult) ->
         return False
     kinds = {omission.kind for omission in result.omissions}
     is_reduced = settings.symmetry or model.declares_symmetry or OmissionKind.TRUSTED_VIEW in kinds
-    is_reduced = is_reduced or settings.reduce or result.search.skipped_steps
+    is_reduced = is_reduced or settings.reduce or bool(result.search.skipped_steps)
     has_no_action = model.has_no_action and result.depth == 1
     is_all_excluded = result.distinct_states == 0 and bool(result.generated_states)
     return has_no_action or is_all_excluded or (result.distinct_states == 1 and not is_reduced)
