@@ -400,7 +400,7 @@ def test_the_commands_of_a_counterexample_repeat_it(quorate: Quorate) -> None:
 def test_the_remedies_of_limits_close_them(quorate: Quorate) -> None:
     words = "check", write(TANKS), "--json", "-"
     (limit,) = (one for one in quorate(*words).json["limits"] if one["kind"] == "deadlock")
-    again = quorate(*words, *limit["remedy"].removeprefix("add ").split())
+    again = quorate(*words, *re.findall(r"--[\w-]+", limit["remedy"]))
     assert [one["property"] for one in again.json["violations"]] == ["deadlock"]
 
 
