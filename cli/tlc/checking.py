@@ -46,7 +46,6 @@ _WARNINGS = (
     OmissionKind.UNCHECKED_FORMULA,
     OmissionKind.UNASSUMED_FORMULA,
     OmissionKind.NO_BEHAVIOUR,
-    OmissionKind.UNSOUND_SYMMETRY,
 )
 """The omissions by which the verdict may differ from TLC's, or of which TLC warns too."""
 

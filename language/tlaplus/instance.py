@@ -11,7 +11,7 @@ from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
 from quorate.support.errors import UsageError
-from quorate.support.omissions import Omission, OmissionKind, SourceLine
+from quorate.support.omissions import Omission, SourceLine, Variant
 
 from ..base.kinds import Kind
 from ..inspection import SpecVariants
@@ -293,7 +293,7 @@ class ModuleInstance(TranslatableInstance):
             return []
         why = f"{action} leads to other states once the values are renamed"
         place = SourceLine(source.span.file, source.span.line)
-        return [OmissionKind.UNSOUND_SYMMETRY.of(source.name, why, place=place)]
+        return [Variant.UNSOUND_SYMMETRY.of(source.name, why, place=place)]
 
     def starting_in(self, state: State) -> ModuleInstance:
         """See `TranslatableInstance`."""

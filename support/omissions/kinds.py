@@ -37,7 +37,6 @@ class OmissionKind(BaseKind):
     NOT_COMPILED = auto()
     LATE_GUARD = auto()
     TRUSTED_SYMMETRY = auto()
-    UNSOUND_SYMMETRY = auto()
     SEARCH_BOUND = auto()
     TRUSTED_VIEW = auto()
     UNUSED_ALIAS = auto()
@@ -311,6 +310,7 @@ class Variant(BaseKind):
     CUT_SHORT = auto()
     UNTESTED_WORK = auto()
     BEHIND_KNOWN_BUG = auto()
+    UNSOUND_SYMMETRY = auto()
 
     UNDELAYED_TEST = auto()
     FEWER_SCHEDULES = auto()
