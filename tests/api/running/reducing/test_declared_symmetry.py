@@ -49,11 +49,11 @@ def module(request, tmp_path, monkeypatch):
 
 def checked(path, **options):
     ran = api.check(path, confirm="none", **options)
-    return (
-        ran.status,
-        ran.evidence.result,
-        {omission.kind.name.lower() for omission in ran.omissions},
-    )
+    return ran.status, ran.evidence.result, variants(ran)
+
+
+def variants(ran):
+    return {omission.variant.name.lower() for omission in ran.omissions}
 
 
 def test_a_sound_symmetry_is_no_assumption(module):
@@ -73,7 +73,7 @@ def test_an_unsound_symmetry_does_not_pass(module, spec):
     path = module(f"{spec} PROPERTY AllJoin SYMMETRY Same")
     status, result, kinds = checked(path)
     assert (status, result.verdict.value) == (3, "holds")
-    assert "module_warning" in kinds
+    assert "unsound_symmetry" in kinds
     assert checked(path, symmetry=False)[0] == 0
     assert checked(path, reduce=True)[0] == 3
 
@@ -86,13 +86,12 @@ def test_a_violation_that_an_unsound_symmetry_hides_is_found(module):
 def test_the_stand_in_for_tlc_warns_beside_a_violation_too(module):
     ran = api.run_module(module("Favours PROPERTY NobodyJoins SYMMETRY Same"))
     assert ran.evidence.failures
-    assert "module_warning" in {omission.kind.name.lower() for omission in ran.omissions}
+    assert "unsound_symmetry" in variants(ran)
 
 
 def test_the_stand_in_for_tlc_trusts_it_and_warns(module):
     ran = api.run_module(module("Picks PROPERTY AllJoin SYMMETRY Same"))
-    kinds = {omission.kind.name.lower() for omission in ran.omissions}
-    assert {"module_warning", "trusted_symmetry"} <= kinds
+    assert {"unsound_symmetry", "trusted_symmetry"} <= variants(ran)
     assert ran.evidence.failures == ()
 
 
