@@ -159,6 +159,8 @@ class Search(ABC):
     """The steps or runs that were judged, in the unit of the amount."""
     is_late: bool = False
     """True if the time limit has ended it early."""
+    has_skipped: bool = False
+    """True if a failure has left some of its work, or of its part's, undone."""
 
     @classmethod
     def starts(cls, work: CampaignWork, part: Part) -> Sequence[StartStates]:

@@ -37,8 +37,6 @@ class Task:
     has_begun: bool = False
     is_late: bool = False
     """True if the time limit has left some of its work undone."""
-    has_skipped: bool = False
-    """True if a finding has left some of its instances untested."""
 
     def rules_out(self, stage: CampaignStage) -> bool:
         """True if it has a failure after which a stage need not run."""
@@ -57,7 +55,7 @@ class Task:
             search.run()
             self.is_late |= search.is_late
             if search.finding is not None:
-                self.has_skipped = at + 1 < len(starts)
+                search.has_skipped = at + 1 < len(starts)
                 return
 
 
@@ -106,14 +104,12 @@ class Tasks:
         """Take some parts, but for those that a failure makes needless."""
         for part in parts:
             stage = part.work.stage
-            is_skipped = any(task.rules_out(stage) for task in self.all)
-            if not is_skipped:
+            if not any(task.rules_out(stage) for task in self.all):
                 task = Task(part, self._kind_of(part.work), is_extra)
                 task.has_begun = not self._work.deadline.is_over
                 self._take(task, partial(task.run, self._work))
-                is_skipped = task.has_skipped
-            if is_skipped and not is_extra and stage not in self.ruled_out:
-                self.ruled_out.append(stage)
+            elif not is_extra:
+                self._rule_out(stage)
 
     def soak(self) -> None:
         """Repeat the random parts with further seeds: until the time limit, or a few times."""
@@ -150,7 +146,13 @@ class Tasks:
             work.reasons.append(f"stage {stage.value}: the code's process ended with {died}")
         except CannotFork as refusal:
             work.reasons.append(Reason(f"stage {stage.value}: {refusal}", Cause.UNSUPPORTED))
+        if not task.is_extra and any(search.has_skipped for search in task.searches):
+            self._rule_out(stage)
         work.revise_plan()
+
+    def _rule_out(self, stage: CampaignStage) -> None:
+        if stage not in self.ruled_out:
+            self.ruled_out.append(stage)
 
     def _run(self, run: Callable[[], None], *, may_cancel: bool) -> None:
         remaining = self._work.deadline.remaining

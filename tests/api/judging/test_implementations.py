@@ -22,6 +22,7 @@ STEALS = ADAPTER.replace('"steal" in flaws', "True")
 REFUSES = ADAPTER.replace("self.lock.holders.remove(client)", "self.lock.take(client)")
 KEEPS = ADAPTER.replace("self.lock.holders.remove(client)", "None")
 KNOWN = 'expected = "diverges"\nbecause = "it never lets go"\n'
+STOLEN = MANIFEST[MANIFEST.rindex("[[instances]]") :]
 KEPT_HOLDERS = '["release: holds"]'
 
 
@@ -103,6 +104,18 @@ def test_a_known_bug_does_not_hide_the_later_stages_in_silence(quorate, monkeypa
         KEEPS, f'{known}\n[[accepted_doubts]]\nkind = "unrun_stage"\nbecause = "it is being mended"'
     )
     assert quorate("ci").status == 0
+
+
+def test_a_known_bug_does_not_hide_the_steps_behind_it_in_silence(quorate) -> None:
+    """No lock is ever taken, so none is released. `KEEPS` has no step behind its bug."""
+    never_takes = ADAPTER.replace("self.holders.add(client)", "pass")
+    put(never_takes, f'{KNOWN}divergences = ["take: holds"]')
+    write(
+        Path(), "specs/manifest.toml", Path("specs/manifest.toml").read_text().replace(STOLEN, "")
+    )
+    ran = quorate("ci", "--json", "-")
+    doubts = [(doubt["kind"], doubt["subject"]) for doubt in ran.json["doubts"]]
+    assert (ran.status, doubts) == (3, [("unrun_stage", "transitions")])
 
 
 @pytest.mark.parametrize(

@@ -62,6 +62,8 @@ class TransitionSearch(Search):
             if tester.cannot_start and not (tester.explored.is_named or tester.is_halted):
                 unstarted.append(tester)
             elif tester.done.failures or tester.is_halted or self.finding:
+                is_whole = (tester.done.covered | tester.done.failing).all()
+                self.has_skipped = at + 1 < len(self.testers) or not is_whole
                 del self.testers[at + 1 :]
                 break
         self._leave_out(unstarted)
