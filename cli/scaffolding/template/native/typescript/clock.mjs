@@ -3,6 +3,7 @@
 // The date is that of node:test. Its mock timers would not do: they ignore `refresh`, and do not
 // say when the next one is due, so the promises of one firing could not settle before the next.
 
+import { createHook } from "node:async_hooks";
 import { syncBuiltinESMExports } from "node:module";
 import { mock } from "node:test";
 import timers from "node:timers";
@@ -11,10 +12,11 @@ import promises from "node:timers/promises";
 /** The functions that the library itself needs. */
 export const real = { setInterval, clearInterval, sleep: promises.setTimeout };
 
-// A step may wait for a real thread. So for this many milliseconds, the clock keeps to the real one.
-const PATIENCE = 1000;
+const PATIENCE = 1000; // real milliseconds that a step waits before the clock may leap
 const SECOND = 1_000_000_000n; // nanoseconds
 const pending = new Set();
+const sleepers = new Set(); // the actions that are known to wait for a timer
+const jobs = new Set();
 let isInstalled = false;
 let advancing = 0;
 let numbers = 0;
@@ -102,7 +104,23 @@ export function begin() {
   };
   process.hrtime.bigint = nanoseconds;
   syncBuiltinESMExports();
+  watchJobs();
   isInstalled = true;
+}
+
+/** Notes the work of crypto and zlib in other threads, which Node.js does not list as active. */
+function watchJobs() {
+  const init = (id, type, _, job) => {
+    const name = type === "ZLIB" ? "write" : type.endsWith("REQUEST") && "run";
+    const start = name && job[name];
+    if (!start) return;
+    job[name] = (...given) => {
+      const result = start.apply(job, given); // A blocking call returns its outcome.
+      if (result === undefined || result instanceof Promise) jobs.add(id);
+      return result;
+    };
+  };
+  createHook({ init, before: (id) => jobs.delete(id) }).enable();
 }
 
 /** Cancels all timers, so that the code which waits for them never wakes. */
@@ -110,13 +128,13 @@ export function cancelTimers() {
   for (const timer of pending) timer.close();
 }
 
-/** Waits until no promise can go on, and no call on a file is under way. */
+/** Waits until no promise can go on, and no job or call on a file is under way. */
 export function rest() {
   return (resting ??= awaitRest()); // Two such loops would keep each other busy.
 }
 
 async function awaitRest() {
-  for (let active = ["Immediate"]; active.length; ) {
+  for (let active = ["Immediate"]; active.length || jobs.size; ) {
     await (active.includes("Immediate") ? promises.setImmediate() : real.sleep(1));
     active = process.getActiveResourcesInfo().filter((name) => /Req|Immediate/.test(name));
   }
@@ -141,7 +159,7 @@ async function pass(time, overlaps) {
     let held = overlaps ? requests() : 0;
     const pause = async () => {
       if (!held) return rest();
-      for (await promises.setImmediate(); requests() > held; ) await real.sleep(1);
+      for (await promises.setImmediate(); requests() > held || jobs.size; ) await real.sleep(1);
       held = requests();
     };
     for (await pause(); first()?.due <= end; await pause()) fire(first());
@@ -151,16 +169,26 @@ async function pass(time, overlaps) {
   }
 }
 
-/** Fires the timers for which a step may wait, until `isOver` says that it has ended. */
-export async function serveWaiting(isOver) {
+/**
+ * Fires the timers for which a step of an action may wait, until it `isOver`.
+ * It may wait for a real thread instead. So the clock keeps to the real one until the step
+ * `isLate`, unless an earlier step of that action has ended with a timer.
+ */
+export async function serveWaiting(action, isOver, isLate) {
   let waited = 0;
   for (await rest(); !isOver(); await rest()) {
-    const mayLeap = waited >= PATIENCE && pending.size && !advancing;
+    const isForTimer = isLate() || (waited >= PATIENCE && sleepers.has(action));
+    const mayLeap = isForTimer && pending.size && !advancing;
     if (!mayLeap) await real.sleep(1).then(rest);
     if (advancing || isOver()) continue;
     waited++;
-    if (first()?.due <= (mayLeap ? Infinity : Date.now() + 1)) fire(first());
-    else mock.timers.setTime(Date.now() + 1);
+    if (first()?.due <= (mayLeap ? Infinity : Date.now() + 1)) {
+      fire(first());
+      await rest().then(() => promises.setImmediate()); // The step rests too before it is over.
+      if (isOver() && (mayLeap || waited >= PATIENCE)) sleepers.add(action);
+    } else {
+      mock.timers.setTime(Date.now() + 1);
+    }
   }
 }
 

@@ -101,14 +101,15 @@ export class Player {
     const { seconds } = this.setup;
     let ticker;
     // Ticks are counted in place of seconds, so that a pause in a debugger is no hang.
+    let ticks = 0;
     const late = new Promise((resolve) => {
-      let ticks = 0;
       const hang = { hang: `no answer within ${seconds} s: it awaits something for ever` };
       ticker = clock.real.setInterval(() => ++ticks > 10 * seconds && resolve(hang), 100);
     });
     let isOver = false;
     const work = [this.#handle(line)];
-    if (this.hasClock) work.push(clock.serveWaiting(() => isOver));
+    const isLate = () => ticks > 8 * seconds;
+    if (this.hasClock) work.push(clock.serveWaiting(line.action, () => isOver, isLate));
     const done = Promise.race(work).catch((error) => ({ panic: describe(error) }));
     return Promise.race([done, late]).finally(() => {
       isOver = true;
