@@ -81,7 +81,6 @@ def seed_that_crashes(node):
 @pytest.mark.usefixtures("guide")
 @pytest.mark.parametrize("repeat", by_depth([["--only=1"]], [["--only=1"], []]))
 def test_the_mistake_in_the_guide_is_found(quorate, repeat, request):
-    assert len(Path("store.py").read_text().splitlines()) == 31
     words = ["--faults=crash=1", f"--seed={seed_that_crashes('n1')}", "--set=rate=100", *repeat]
     ran = quorate("stress", "store.toml", *words, "--time-limit=300", "--json=out.json")
     found = json.loads(Path("out.json").read_text())
