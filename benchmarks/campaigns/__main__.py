@@ -18,6 +18,7 @@ from pathlib import Path
 from typing import NamedTuple
 
 from quorate import api
+from quorate.api.catalog.imports import fresh_imports
 from quorate.api.catalog.manifest import load
 from quorate.api.catalog.registry import find
 from quorate.support import programs
@@ -53,13 +54,15 @@ def cases_in(folders: Sequence[Path]) -> list[Case]:
 
 def print_stages(case: Case) -> bool:
     """Return True if the campaign has passed. It needs a process of its own."""
-    with programs.scratch_folder() as folder:
+    with programs.scratch_folder() as folder, fresh_imports():  # The copy's files are new.
         os.chdir(planted(case.folder, None, folder))
         adapter = find(MANIFEST).adapter(case.implementation)  # A name would be run in a fork.
         with metering() as costs:
             result = api.conform(MANIFEST, against=adapter, workers=1, time_limit=float(_DAY))
         plain = plain_rate(list(costs.sessions.values())) if costs.sessions else math.nan
     print(f"{case}: {result.outcome}; plain asyncio takes {plain:,.0f} steps/s")
+    if not result:
+        print(f"  {result.reason}")
     for stage, steps in (+costs.steps).items():
         seconds = max(costs.seconds[stage], 0.01)
         rate = f"{steps / seconds:>6,.0f} steps/s  {plain * seconds / steps:5.1f} times"
