@@ -63,6 +63,7 @@ class Run:
     engine: str = ""
     not_compiled: str = ""
     levels: int = 0
+    has_dropped_symmetry: bool = False
 
     @property
     def is_compiled(self) -> bool:
@@ -226,4 +227,11 @@ def run_quorate(model: Model, options: Sequence[str], cache: Path, seconds: floa
             return Run(Answer(outcome, reason=" ".join(lines[:2])), time, peak)
         return Run(Answer(Outcome.CRASHED, reason=" ".join(lines[-4:])), time, peak)
     peak = max(peak, result["peak_memory_bytes"] or 0)  # A sample can miss the peak.
-    return Run(answer_of_quorate(result), time, peak, result["engine"], result["not_compiled"])
+    return Run(
+        answer_of_quorate(result),
+        time,
+        peak,
+        result["engine"],
+        result["not_compiled"],
+        has_dropped_symmetry=bool(result["unreduced"]),
+    )

@@ -63,7 +63,7 @@ class Measurement(NamedTuple):
             return ours in (Outcome.INCONCLUSIVE, Outcome.SUCCESS)
         if self.tlc.answer.outcome is Outcome.TIMEOUT:
             return ours not in (Outcome.REFUSED, Outcome.CRASHED)
-        if self.is_reduced:
+        if self.is_reduced or self.first.has_dropped_symmetry:  # The counts differ.
             return ours is self.tlc.answer.outcome
         runs = filter(None, (self.first, self.again))
         return all(compared(run.answer, self.tlc.answer) is Agreement.EQUAL for run in runs)
@@ -76,6 +76,8 @@ class Measurement(NamedTuple):
         remarks = []
         if self.tlc.answer.outcome is Outcome.TIMEOUT:
             remarks.append(f"to depth {self.tlc.levels}" if self.tlc.levels else "TLC was stopped")
+        if self.first.has_dropped_symmetry:
+            remarks.append("without symmetry")
         if self.first.answer.outcome is Outcome.TIMEOUT:
             remarks.append("QUORATE WAS STOPPED")
         elif not self.first.is_compiled:

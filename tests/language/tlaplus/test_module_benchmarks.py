@@ -70,6 +70,13 @@ def test_a_finding_in_levels_that_tlc_has_passed_is_not_timed(ours):
     assert row.is_comparable == (ours is Outcome.INCONCLUSIVE)
 
 
+@pytest.mark.parametrize("has_dropped", [False, True])
+def test_a_search_that_has_dropped_the_symmetry_is_timed_with_its_further_states(has_dropped):
+    tlc = Run(Answer(Outcome.SUCCESS, states=2), None, 0)
+    ours = Run(Answer(Outcome.SUCCESS, states=6), None, 0, has_dropped_symmetry=has_dropped)
+    assert Measurement("Flip", tlc, ours, None, None).is_comparable == has_dropped
+
+
 @pytest.mark.slow
 def test_only_models_with_a_verdict_of_tlc_are_counted(tmp_path, capsys, monkeypatch):
     folder = tmp_path / "Flip"
