@@ -24,13 +24,14 @@ _BINDS = {
     "\\in": (50, 50), "\\notin": (50, 50), "\\subseteq": (50, 50),
     "\\cup": (80, 80), "\\cap": (80, 80), "\\": (80, 80), "..": (90, 90),
     "+": (100, 100), "(+)": (100, 100), "%": (100, 110), "-": (110, 110), "(-)": (110, 110),
-    "SUBSET": (100, 130), "UNION": (100, 130), "DOMAIN": (100, 130),
+    "SUBSET": (80, 130), "UNION": (80, 130), "DOMAIN": (90, 130),
     "*": (130, 130), "\\div": (130, 130), "\\o": (130, 130), "\\X": (100, 130),
 }  # fmt: skip
 """The precedence range of each operator in the parser SANY.
 
 An operand without brackets binds more tightly than its operator, whatever is taken of both ranges.
 The range of `~>` is wider than in SANY, since its operands read better in brackets.
+Those of `SUBSET`, `UNION` and `DOMAIN` span the ranges in old and new versions of SANY.
 """
 # In brackets beside arithmetic, though `-` alone binds more tightly than `+` and `%`.
 _NEGATIVE = 95

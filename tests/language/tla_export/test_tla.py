@@ -37,6 +37,7 @@ from quorate.language import (
 )
 from quorate.language import Node as Member
 from quorate.language.evaluation.evaluator import IREvaluator
+from quorate.language.tla_export import layout, terms
 from quorate.language.tla_export.module import TlaModule, TlcChecks, write_module
 from quorate.support.errors import UsageError
 from quorate.tests.depth import by_depth, quick_cases
@@ -408,6 +409,19 @@ def test_tlc_counts_the_same_for_anything() -> None:
             assert tlc.counted_by_tlc(made, command, 600)[:2] == (found.distinct, found.generated)
             compared += 1
     assert compared > 5
+
+
+@pytest.mark.parametrize(
+    ("prefix", "written"),
+    [
+        ("UNION", r"(UNION a) \cap b"),
+        ("SUBSET", r"(SUBSET a) \cap b"),
+        ("DOMAIN", r"DOMAIN a \cap b"),
+    ],
+)
+def test_an_operator_on_sets_has_the_brackets_that_every_sany_needs(prefix, written):
+    left = terms.PrefixOp(prefix, terms.TlaName("a"))
+    assert layout.text(terms.InfixOp("\\cap", left, terms.TlaName("b"))) == written
 
 
 class Bits(Spec):
