@@ -100,7 +100,8 @@ def outcome(convert, *given):
 @pytest.mark.parametrize("name", COMMANDS)
 def test_parameters_get_the_values_and_the_errors_that_typer_gives(name):
     command = load_command(name)
-    context = typer.Context(command, **command.context_settings)  # It keeps its first `--help`.
+    # The command is shared with later tests, and keeps the help option of its first context.
+    context = typer.Context(command, **command.context_settings)
     for one in command.get_params(context):
         values = [None, one.default]
         if getattr(one, "is_flag", False):

@@ -22,7 +22,7 @@ STEALS = ADAPTER.replace('"steal" in flaws', "True")
 REFUSES = ADAPTER.replace("self.lock.holders.remove(client)", "self.lock.take(client)")
 KEEPS = ADAPTER.replace("self.lock.holders.remove(client)", "None")
 KNOWN = 'expected = "diverges"\nbecause = "it never lets go"\n'
-STOLEN = MANIFEST[MANIFEST.rindex("[[instances]]") :]
+WITHOUT_FLAW = MANIFEST[: MANIFEST.rindex("[[instances]]")]
 KEPT_HOLDERS = '["release: holds"]'
 
 
@@ -35,10 +35,10 @@ def project(quorate: Quorate, monkeypatch: pytest.MonkeyPatch) -> None:
     write(Path(), "specs/lock.py", LOCK)
 
 
-def put(code: str, about: str = "") -> None:
+def put(code: str, about: str = "", manifest: str = MANIFEST) -> None:
     """An implementation, and what its manifest says of it."""
     write(Path(), "specs/real.py", code)
-    write(Path(), "specs/manifest.toml", MANIFEST + CODE + about)
+    write(Path(), "specs/manifest.toml", manifest + CODE + about)
 
 
 KEPT = LOCK.replace(
@@ -107,12 +107,9 @@ def test_a_known_bug_does_not_hide_the_later_stages_in_silence(quorate, monkeypa
 
 
 def test_a_known_bug_does_not_hide_the_steps_behind_it_in_silence(quorate) -> None:
-    """No lock is ever taken, so none is released. `KEEPS` has no step behind its bug."""
+    """No lock is ever taken, so none is released."""
     never_takes = ADAPTER.replace("self.holders.add(client)", "pass")
-    put(never_takes, f'{KNOWN}divergences = ["take: holds"]')
-    write(
-        Path(), "specs/manifest.toml", Path("specs/manifest.toml").read_text().replace(STOLEN, "")
-    )
+    put(never_takes, f'{KNOWN}divergences = ["take: holds"]', WITHOUT_FLAW)
     ran = quorate("ci", "--json", "-")
     doubts = [(doubt["kind"], doubt["subject"]) for doubt in ran.json["doubts"]]
     assert (ran.status, doubts) == (3, [("unrun_stage", "transitions")])

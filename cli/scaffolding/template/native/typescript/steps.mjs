@@ -108,7 +108,7 @@ export class Player {
     });
     let isOver = false;
     const work = [this.#handle(line)];
-    const isLate = () => ticks > 8 * seconds;
+    const isLate = () => ticks > 8 * seconds; // four fifths of the time until a hang
     if (this.hasClock) work.push(clock.serveWaiting(line.action, () => isOver, isLate));
     const done = Promise.race(work).catch((error) => ({ panic: describe(error) }));
     return Promise.race([done, late]).finally(() => {
