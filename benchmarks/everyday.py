@@ -157,9 +157,8 @@ class Installation:
         found = StateCounts(result["distinct_states"], result["generated_states"], result["depth"])
         if python:
             right = result["verdict"] == "inconclusive" and found.distinct >= _PYTHON_STATES
-        else:  # The verdict is inconclusive where a spec leaves the strings of a parameter open.
-            holds = set(result["properties"].values()) <= {"holds", "reached"}
-            right = holds and found == workload.known
+        else:
+            right = (result["verdict"], found) == ("holds", workload.known)
         assert right, f"{' '.join(command)}: {result['verdict']}, {found}, not {workload.known}"
         search = result["seconds"] * min(elapsed) / elapsed.clock
         return CheckTiming(search, elapsed, result.get("state_bits", 0), result["engine_bytes"])

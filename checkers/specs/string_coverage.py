@@ -7,8 +7,9 @@ from collections.abc import Iterator
 
 from quorate.language.declare.strings import named_strings
 from quorate.language.instance import Instance
-from quorate.language.ir.analysis.guard_values import candidates_of
+from quorate.language.ir.analysis.guard_values import candidates_of, drawing_keys
 from quorate.language.ir.capacity import parts
+from quorate.language.ir.dicts import unencoded
 from quorate.language.ir.types import is_string
 from quorate.language.machine import Machine
 from quorate.language.outline import SpecOutline
@@ -45,7 +46,7 @@ def untried_strings(instance: Instance) -> Iterator[Omission]:
         if any(map(is_string, parts(parameter.type)))
         # The IR does not tell `str` from a `Literal`.
         and re.search(r"\bstr\b", str(hints.get(action.name, {}).get(parameter.name)))
-        and candidates_of(action, depth) is None
+        and candidates_of(drawing_keys(unencoded(action), [parameter]), depth) is None
     ]
     if free:
         names = sorted(named_strings(shape.spec))

@@ -6,17 +6,13 @@ import ast
 import copy
 import inspect
 from collections.abc import Callable, Container, Iterator
-from dataclasses import replace
 
 from ...base.diagnostics import Code
 from ...declare.declarations import require
-from ...ir import dicts, types
-from ...ir.analysis.definedness import KnownFacts, defined
+from ...ir import types
 from ...ir.analysis.guarded_parameters import drawn_from, to_try
 from ...ir.capacity import is_open, parts
-from ...ir.nodes import Action, Apply, Const, Expr, Op, Parameter, Require, Stmt
-from ...ir.signatures import comparable, element_type
-from ...ir.walk import locals_read
+from ...ir.nodes import Action, Apply, Op, Parameter, Require, Stmt
 from ...schema.annotations import sparse_literal_ints
 from ...syntax.imports import global_named
 from ...syntax.scopes import without_docstring
@@ -38,40 +34,6 @@ _BARE: dict[str, Callable[[types.Type], bool]] = {
         isinstance(kind, types.DictType) or getattr(kind, "spelled", "") == "TypedDict"
     ),
 }
-
-
-def drawing_keys(action: Action) -> Action:
-    """Turn `k in d` and `d.get(k) == v` on parameters without bounds into tests on the keys."""
-    names = {one.name for one in action.parameters if is_open(one.type)}
-
-    def drawing(test: Expr) -> Expr:
-        match test:
-            case Apply(op=Op.AND):
-                return replace(test, args=tuple(map(drawing, test.args)))
-            case Apply(
-                op=Op.NOT, args=(Apply(op=Op.IS_NONE, args=(Apply(name=dicts.SLOT) as get,)),)
-            ):
-                if get.op is Op.GET and names & locals_read(key := get.args[1]):
-                    keys = dicts.keys(get.args[0])
-                    if comparable(element_type(keys.type), key.type):
-                        return Apply(types.BOOL, Op.CONTAINS, (keys, key), span=test.span)
-            case Apply(op=Op.EQ, args=(Apply(op=Op.IF, args=(has, _, Const(value=None))), other)):
-                if _is_present(other) and (drawn := drawing(has)) is not has:
-                    return Apply(types.BOOL, Op.AND, (drawn, test), span=test.span)
-        return test
-
-    def guard(one: Stmt) -> Stmt:
-        return replace(one, condition=drawing(one.condition)) if isinstance(one, Require) else one
-
-    return replace(action, body=tuple(map(guard, action.body))) if names else action
-
-
-def _is_present(value: Expr) -> bool:
-    """True for an optional value that is never None, and never fails."""
-    match value:
-        case Apply(op=Op.COERCE, args=(inner,)) if not isinstance(inner.type, types.OptionType):
-            return defined(value, KnownFacts())
-    return isinstance(value, Const) and value.value is not None
 
 
 def _listed(body: Builder, written: ast.expr | None) -> tuple[int, ...]:

@@ -15,6 +15,8 @@ from ...declare.late_guards import LateGuard
 from ...declare.members import DeclaredMethod
 from ...evaluation.traps import is_about_order
 from ...ir.analysis.definedness import completes
+from ...ir.analysis.guard_values import drawing_keys
+from ...ir.capacity import is_open
 from ...ir.dicts import unencoded
 from ...ir.nodes import Action, Apply, Expr, Kind, Local, Parameter, Require, Stmt, Variable
 from ...ir.types import BoolType, IntType, SetType
@@ -33,7 +35,7 @@ from ..functions import returns
 from ..functions.inlining import open_body, value_of
 from ..variables.local_variables import rebindable
 from . import early_guards, start_method
-from .parameters import drawing_keys, literal_guards, parameter_type, require_few_values, tested
+from .parameters import literal_guards, parameter_type, require_few_values, tested
 
 
 class UnitTranslator(PassManager):
@@ -96,7 +98,8 @@ class UnitTranslator(PassManager):
             assert isinstance(method.mark.kind, Kind)
             made = Action(method.name, method.mark.kind, parameters, tuple(statements), span)
             made = early_guards.keeping_traps(body, made, late)
-            return drawing_keys(replace(made, body=_live(list(made.body))))
+            unbounded = (one for one in made.parameters if is_open(one.type))
+            return drawing_keys(replace(made, body=_live(list(made.body))), unbounded)
 
         made = self.attempt(build)
         if made is not None and self.is_partial:

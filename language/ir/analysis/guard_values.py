@@ -6,9 +6,10 @@ enabled or traps. The guards stay in the action: values beyond those do no harm.
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass, replace
 
+from .. import dicts
 from ..capacity import is_open
 from ..nodes import (
     Action,
@@ -24,8 +25,9 @@ from ..nodes import (
     Op,
     Parameter,
     Require,
+    Stmt,
 )
-from ..signatures import element_type, hull
+from ..signatures import comparable, element_type, hull
 from ..types import (
     BOOL,
     INT,
@@ -69,6 +71,43 @@ def candidates_of(action: Action, depth: int) -> ParameterCandidates | None:
     if found is None or not defined(found.values, KnownFacts()):
         return None
     return ParameterCandidates(_for_any(found.values, few))
+
+
+def drawing_keys(action: Action, parameters: Iterable[Parameter]) -> Action:
+    """Turn `k in d` and `d.get(k) == v` on some parameters into tests on the keys.
+
+    The dicts of the action must not be encoded yet.
+    """
+    names = {one.name for one in parameters}
+
+    def drawing(test: Expr) -> Expr:
+        match test:
+            case Apply(op=Op.AND):
+                return replace(test, args=tuple(map(drawing, test.args)))
+            case Apply(
+                op=Op.NOT, args=(Apply(op=Op.IS_NONE, args=(Apply(name=dicts.SLOT) as get,)),)
+            ):
+                if get.op is Op.GET and names & locals_read(key := get.args[1]):
+                    keys = dicts.keys(get.args[0])
+                    if comparable(element_type(keys.type), key.type):
+                        return Apply(BOOL, Op.CONTAINS, (keys, key), span=test.span)
+            case Apply(op=Op.EQ, args=(Apply(op=Op.IF, args=(has, _, Const(value=None))), other)):
+                if _is_present(other) and (drawn := drawing(has)) is not has:
+                    return Apply(BOOL, Op.AND, (drawn, test), span=test.span)
+        return test
+
+    def guard(one: Stmt) -> Stmt:
+        return replace(one, condition=drawing(one.condition)) if isinstance(one, Require) else one
+
+    return replace(action, body=tuple(map(guard, action.body))) if names else action
+
+
+def _is_present(value: Expr) -> bool:
+    """True for an optional value that is never None, and never fails."""
+    match value:
+        case Apply(op=Op.COERCE, args=(inner,)) if not isinstance(inner.type, OptionType):
+            return defined(value, KnownFacts())
+    return isinstance(value, Const) and value.value is not None
 
 
 def _for_any(values: Expr, others: Sequence[Parameter]) -> Expr:
