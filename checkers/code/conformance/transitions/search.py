@@ -200,12 +200,16 @@ class TransitionTester:
             self._take_further(outcomes, deadline)
             done.steps, done.sessions = counts
 
+    @property
+    def has_long_waits(self) -> bool:
+        """True if steps leave tasks of the code behind, which a walk can let wait."""
+        return bool(self.compared.leave_tasks) and self.covers_edges and not self.instance.processes
+
     def resume_late(self, deadline: Deadline) -> None:
         """Drive the walks in which the code's tasks wait long. All transitions have agreed."""
-        starters = self.compared.leave_tasks
-        if not (starters and self.covers_edges) or self.instance.processes:
+        if not self.has_long_waits:
             return
-        walks = long_waits(self.spec, starters, self.options.seed)
+        walks = long_waits(self.spec, self.compared.leave_tasks, self.options.seed)
         if self.options.quick:
             del walks[len(walks) // 4 + 1 :]
         self.are_waits_cut = StopReason.LATE in self._take_further(walks, deadline)

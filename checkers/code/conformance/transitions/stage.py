@@ -62,8 +62,7 @@ class TransitionSearch(Search):
             if tester.cannot_start and not (tester.explored.is_named or tester.is_halted):
                 unstarted.append(tester)
             elif tester.done.failures or tester.is_halted or self.finding:
-                is_whole = (tester.done.covered | tester.done.failing).all()
-                self.has_skipped = at + 1 < len(self.testers) or not is_whole
+                self.has_skipped = at + 1 < len(self.testers) or self._has_work_left(tester)
                 del self.testers[at + 1 :]
                 break
         self._leave_out(unstarted)
@@ -103,21 +102,30 @@ class TransitionSearch(Search):
                 self._omissions.append(lack_of_time(_LONG_WAITS, 1))
                 self.is_late = True
 
-    def _pass_time(self, tester: TransitionTester) -> None:
-        """Let timers fire once the transitions have agreed.
+    def _has_work_left(self, tester: TransitionTester) -> bool:
+        """True if a failure has hidden some steps, or kept tasks and timers from being tested."""
+        done = tester.done
+        if not (done.covered | done.failing).all():
+            return True
+        return bool(done.failures) and (tester.has_long_waits or self._has_timers(tester))
 
-        The processes of a spec are steered, so they do not run by themselves.
-        """
+    def _has_timers(self, tester: TransitionTester) -> bool:
+        """The processes of a spec are steered, so they do not run by themselves."""
+        adapter = self.work.adapter
+        has_work = tester.done.timers or automatic_actions(adapter, tester.instance.ir)
+        return bool(has_work) and can_pass_time(adapter) and not tester.instance.processes
+
+    def _pass_time(self, tester: TransitionTester) -> None:
+        """Let timers fire once the transitions have agreed."""
         work = self.work
         done = tester.done
         if tester.ended is not StopReason.DONE or done.failures or not done.covered.any():
             return
-        automatic = automatic_actions(work.adapter, tester.instance.ir)
-        has_work = done.timers or automatic
-        if not (has_work and can_pass_time(work.adapter)) or tester.instance.processes:
+        if not self._has_timers(tester):
             return
         from .timers import TimerTester  # The scheduled loop takes long to import.
 
+        automatic = automatic_actions(work.adapter, tester.instance.ir)
         timers = TimerTester(tester, automatic, self._timers)
         self.is_late |= not timers.test(work.deadline, is_rationed=work.plan.has_round_trips)
         if (group := self._timers.failure) is not None:

@@ -6,8 +6,10 @@ from types import SimpleNamespace
 
 import pytest
 
+from quorate import api
 from quorate.checkers.code.conformance.clock import _takes_fewer
 from quorate.checkers.code.result_parts import TransitionCoverage
+from quorate.checkers.code.stages import CampaignStage
 from quorate.tests.checkers.code.interleaving.conftest import intercepted_once
 from quorate.tests.cli.conftest import own_imports, quorate
 from quorate.tests.cli.specs import write
@@ -154,6 +156,13 @@ def test_a_clock_that_the_adapter_keeps_is_left_out_as_time_passes(conform):
 def test_a_mistake_beside_the_clock_is_found(conform):
     ran = conform(CODE.replace("self.until <= time.monotonic()", "self.polls % 5 == 4"))
     assert ran.status == 1, ran
+
+
+def test_a_failed_step_is_known_to_leave_the_timers_untested(conform):
+    """No hold ever ends, but that keeps the code from no state of the spec."""
+    conform(CODE.replace("            self.until = None", "            pass"))
+    report = api.conform("hold.py", against=AGAINST[1], stages=["transitions"], workers=1)
+    assert report.evidence.result.ruled_out == (CampaignStage.TRANSITIONS,)
 
 
 def test_a_timer_that_needs_its_time_keeps_it_and_is_named(conform, quorate):
