@@ -153,7 +153,7 @@ def test_a_module_without_a_configuration_points_to_its_models(quorate):
         ({"modelBehaviorSpec": ""}, "no behaviour"),
         ({"modelCorrectnessCheckDeadlock": "maybe"}, "MAYBE"),
         ({"modelParameterConstants": ["Most;;;0;0"]}, "Most"),
-        ({"modelExpressionEval": "Most \\div 0"}, "divided by zero"),
+        ({"modelExpressionEval": "Most \\div 0"}, "positive divisor"),
         ({"modelParameterContraint": "usse < 2"}, "| usse < 2"),
     ],
 )

@@ -9,12 +9,14 @@ class Precedence(NamedTuple):
     """The range of an operator. Two whose ranges overlap need parentheses."""
 
     symbol: str
-    low: int
-    high: int
+    low: float
+    high: float
     is_associative: bool
 
 
-def _ranged(low: int, high: int, plain: str = "", associative: str = "") -> dict[str, Precedence]:
+def _ranged(
+    low: float, high: float, plain: str = "", associative: str = ""
+) -> dict[str, Precedence]:
     chained = associative.split()
     return {name: Precedence(name, low, high, name in chained) for name in plain.split() + chained}
 
@@ -27,7 +29,10 @@ _RELATIONS = r"""
 PREFIX = {
     **_ranged(4, 4, "~"),
     **_ranged(4, 15, "[] <> ENABLED UNCHANGED"),
-    **_ranged(10, 13, "SUBSET UNION DOMAIN"),
+    # TLA+ gives these 8 and 9, and older parsers give them 10 to 13. Half a level more reads the
+    # texts of both: `SUBSET 1..2` as TLA+ does, and `SUBSET S \ T` as those parsers do.
+    **_ranged(8.5, 8.5, "SUBSET UNION"),
+    **_ranged(9.5, 9.5, "DOMAIN"),
     **_ranged(12, 12, "-."),
 }
 POSTFIX = _ranged(15, 15, "' ^+ ^* ^#")

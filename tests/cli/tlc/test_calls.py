@@ -132,7 +132,7 @@ def test_a_time_limit_that_leaves_initial_states_unchecked_is_no_pass(quorate):
 def test_a_postcondition_without_a_value_is_named_after_random_runs(quorate):
     write("A", f"{COUNTER}\nOdd == 1 \\div 0 = 1", "SPECIFICATION Spec POSTCONDITION Odd")
     ran = quorate("tlc", "-simulate", "num=1", "A")
-    assert (ran.status, "divided by zero" in ran.out) == (255, True)
+    assert (ran.status, "positive divisor" in ran.out) == (255, True)
 
 
 def test_a_run_that_a_constraint_ends_is_a_deadlock_with_a_warning(quorate):

@@ -64,25 +64,18 @@ def _arithmetic(symbol: str, operation: Callable[[int, int], int]) -> Primitive:
 
 
 def _division(symbol: str, in_python: str, operation: Callable[[int, int], int]) -> Primitive:
+    def divided(left: int, right: int) -> int:
+        if right <= 0:
+            raise Failure(f"{{}} {symbol} {{}} needs a positive divisor", left, right)
+        return operation(left, right)
+
     inline = f"+{{0}} {in_python} {{1}} if {{1}} > 0 else {{call}}"
-    return Primitive(_on_integers(symbol, operation), int, inline=inline)
+    return Primitive(_on_integers(symbol, divided), int, inline=inline)
 
 
 def _comparison(symbol: str, operation: Callable[[int, int], bool]) -> Primitive:
     # Of all values, only an integer has a unary plus.
     return Primitive(_on_integers(symbol, operation), bool, inline=f"{{0}} {symbol} +{{1}}")
-
-
-def _quotient(left: int, right: int) -> int:
-    if right == 0:
-        raise Failure("{} is divided by zero", left)
-    return left // right
-
-
-def _remainder(left: int, right: int) -> int:
-    if right <= 0:
-        raise Failure("{} % {} needs a positive divisor", left, right)
-    return left % right
 
 
 def _power(base: int, exponent: int) -> int:
@@ -142,8 +135,8 @@ _PRIMITIVES = {
     "-": _arithmetic("-", operator.sub),
     "*": _arithmetic("*", operator.mul),
     "^": Primitive(_on_integers("^", _power), int),
-    "%": _division("%", "%", _remainder),
-    r"\div": _division(r"\div", "//", _quotient),
+    "%": _division("%", "%", operator.mod),
+    r"\div": _division(r"\div", "//", operator.floordiv),
     "-.": Primitive(_negative, int),
     "<": _comparison("<", operator.lt),
     ">": _comparison(">", operator.gt),

@@ -14,21 +14,16 @@ from ..building.symbolic import Listed, Symbolic
 from ..inference.shapes import Kind
 from . import functions, ordering, reductions, sequences, sets, spaces
 from .arithmetic import at_most, below, calculated
-from .equality import compared, equal
+from .equality import compared
 
 
 def _arithmetic(op: Op) -> Callable[..., Symbolic]:
     return lambda code, *operands: calculated(code, op, *operands)
 
 
-def _quotient(code: Context, left: Symbolic, right: Symbolic) -> Symbolic:
-    code.check(code.negation(equal(code, right, code.known(0))))
-    return calculated(code, Op.FLOORDIV, left, right)
-
-
-def _remainder(code: Context, left: Symbolic, right: Symbolic) -> Symbolic:
+def _divided(op: Op, code: Context, left: Symbolic, right: Symbolic) -> Symbolic:
     code.check(below(code, code.known(0), right))
-    return calculated(code, Op.MOD, left, right)
+    return calculated(code, op, left, right)
 
 
 def _tuple(code: Context, *items: Symbolic) -> Symbolic:
@@ -57,8 +52,8 @@ VALUES: dict[str, Callable[..., Symbolic]] = {
     "-": _arithmetic(Op.SUB),
     "*": _arithmetic(Op.MUL),
     "-.": _arithmetic(Op.NEG),
-    r"\div": _quotient,
-    "%": _remainder,
+    r"\div": partial(_divided, Op.FLOORDIV),
+    "%": partial(_divided, Op.MOD),
     "..": functions.interval,
     "set": lambda code, *elements: sets.listed(code, elements),
     r"\cup": sets.united,

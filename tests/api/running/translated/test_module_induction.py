@@ -373,14 +373,14 @@ def test_the_types_grow_for_a_wide_start(proved):
 
 
 def test_a_wide_start_that_fails_is_not_listed(proved):
-    body = counter("x' = x", "TRUE", rf"\E n \in {WIDE} : x = 1 \div (n - 99999999)")
+    body = counter("x' = x", "TRUE", rf"\E n \in {WIDE} : x = 1 \div (100000000 - n)")
     with pytest.raises(UsageError, match="fails for some value of a choice too wide to list"):
         proved(body, STOPS + "INVARIANT Inv", "bmc")
 
 
 @pytest.mark.parametrize(
     ("initially", "verdict"),
-    [("x >= 0", "holds"), ("x # 99999999", "violated"), (r"1 \div (x - 99999999) < 2", "error")],
+    [("x >= 0", "holds"), ("x # 99999999", "violated"), (r"1 \div (100000000 - x) < 2", "error")],
 )
 @pytest.mark.parametrize("engine", ["bmc", "induction"])
 def test_a_solver_judges_the_wide_start_of_a_refinement(proved, engine, initially, verdict):
@@ -389,7 +389,7 @@ def test_a_solver_judges_the_wide_start_of_a_refinement(proved, engine, initiall
 
 
 def test_a_wide_step_on_which_a_claim_has_no_value_is_not_listed(proved):
-    body = counter(rf"x' \in {WIDE}", r"[][1 \div (x' - 99999999) < 2]_x")
+    body = counter(rf"x' \in {WIDE}", r"[][1 \div (100000000 - x') < 2]_x")
     assert proved(body, STOPS + "PROPERTY Inv", "bmc").verdict.value == "error"
 
 

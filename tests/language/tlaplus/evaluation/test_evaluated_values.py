@@ -49,7 +49,7 @@ Cardinality([x..9 -> 1..9]) = 9 ^ 9 /\ [{} -> Nat] = {<<>>}
 (CHOOSE f \in {0 :> 9 @@ 1 :> 0, 0 :> 0 @@ 2 :> 0} : x = 1)[0] = 9
 Len("abc") = 3 /\ SubSeq("abc", x, 2) \o "d" = "abd" /\ SubSeq(y, 9, x) = <<>>
 (-7) \div (2 * x) = -4 /\ (-7) % (2 * x) = 1
-7 \div (-2 * x) = -4 /\ [a |-> x, b |-> x] # [a |-> y, b |-> 2]
+[a |-> x, b |-> x] # [a |-> y, b |-> 2]
 SelectSeq(y, LAMBDA n : n > 4 + x) = <<6>> /\ SumSet({x, 2}) = 3
 Print("text", x) = 1 /\ PrintT(y) /\ ToString(y) = "<<5, 6>>"
 """.strip().splitlines()
@@ -79,6 +79,7 @@ FAILURES = {
     "2 ^ (2000000000 * x)": "overflows",
     "x % 0": "positive divisor",
     "x % (-x)": "positive divisor",
+    r"x \div (-x)": "positive divisor",
     "y * (2000000000 * x)": "needs two integers",
     "ToString(x) % x": "needs two integers",
     r"x \div y": "needs two integers",

@@ -44,7 +44,7 @@ def test_a_true_guard_changes_nothing(module):
     assert targets(module, "Either(x' = 5)") == [(5, 7)]
 
 
-@pytest.mark.parametrize("body", [r"1 \div (n - 9) = 1 /\ x = 0", r"1 \div (x - 1) = 1 /\ n = 0"])
+@pytest.mark.parametrize("body", [r"1 \div (9 - n) = 1 /\ x = 0", r"1 \div (x - 1) = 1 /\ n = 0"])
 def test_no_failure_of_an_action_is_hidden(module, body):
     with pytest.raises(EvaluationError):
         targets(module, rf"\E n \in 1..40 : {body} /\ UNCHANGED <<x, y>>")

@@ -20,7 +20,7 @@ LEAVES = {
     "M": "<<>> | `F` :> `S` | `Q` :> `S` @@ `F` :> `S`",
 }
 OPERATORS = {
-    "I": r"""`I` + `I` | `I` - `I` | `I` % 3 | `I` \div (-2) | Len(`Q`) | Cardinality(`S`)
+    "I": r"""`I` + `I` | `I` - `I` | `I` % 3 | `I` \div 2 | Len(`Q`) | Cardinality(`S`)
         | Cardinality(`T`) | At(`F`, `I`, `I`) | At(`R`, Word(`I`), `I`) | Least(`S`, `I`)
         | FoldLeft(LAMBDA $a, $i : (2 * $a + `I`) % 7, 1, `Q!`) | Cardinality(DOMAIN `M`)""",
     "B": r"""`F` = `F` | `Q` = `F` | `R` = `R` | `S` = `S` | `T` = `T` | `M` = `M` | `I` < `I`

@@ -30,6 +30,9 @@ DEPARTURES = {
     r"(2 :> 1) \in Seq(Nat)": "FALSE",
     r"<<1, 2>> \in UNION {[1..n -> Nat] : n \in 0..2}": "TRUE",
     "IsFiniteSet(Seq({}))": "TRUE",
+    # TLA+ leaves these undefined. TLC refuses them too, since a version after the recorded one.
+    r"7 \div (-2)": "error",
+    r"(-7) \div (-2)": "error",
 }
 
 
