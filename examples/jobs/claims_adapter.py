@@ -8,6 +8,7 @@ from quorate.harness.system import System
 
 class Adapter(System):
     plays = ("expire",)  # Time passes without any code.
+    trusted = {"claim: worker not in self.held": "`Worker.run` claims one job at a time"}
 
     async def setup(self):
         self.store = Store(":memory:")
