@@ -175,7 +175,9 @@ class CrashTester(CaseRunner):
         )
         take = partial(self._strike, amount)
         units = amount.units
-        amount.take(planner.crashes(), units, take)
+        plan = planner.crashes()
+        amount.take(plan, units, take)
+        self._strike_with_each(plan.first, amount)
         alone = [case for case, _ in self._tried]
         keyed = chain.from_iterable(keyed_cases(x, self.adapter, self._paths) for x in alone)
         waits = {case.kinds[0] for case, x in self._tried if x.probe and x.probe.moments}
@@ -186,6 +188,22 @@ class CrashTester(CaseRunner):
         if isinstance(self.adapter, CancellableAdapter) and self.adapter.cancellable:
             amount.take(planner.cancellations(), units, take)
         take(list(filter(self._can_force, planner.forced_crashes())))
+
+    def _strike_with_each(self, planned: Sequence[OverlapCase], amount: Amount) -> None:
+        """Go on with each crash that has struck nothing, as a sample may lack its host's steps."""
+        tried = {case.kinds for case, _ in self._tried}
+        known = amount.progress.crashes
+        begun = {case.then[0].action for case, _ in self._tried}
+        known |= _striking([(case, run) for case, x in self._tried for run in x.runs])
+        for case in planned:
+            crash = case.then[0].action
+            if crash not in begun - known or case.kinds in tried or case.is_of_restart:
+                continue
+            if self._strike(amount, [case]) is None:
+                return
+            if self._tried[-1][1].runs:
+                known.add(crash)
+        known |= begun
 
     def _strike(self, amount: Amount, cases: list[OverlapCase]) -> int | None:
         """See `Taker`."""

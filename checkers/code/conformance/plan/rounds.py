@@ -31,6 +31,8 @@ class Progress:
     planned: set[Hashable] = field(default_factory=set)
     waits: dict[Hashable, bool] = field(default_factory=dict)
     """For each kind of step that was probed, True if it has a gap."""
+    crashes: set[str] = field(default_factory=set)
+    """The crashes of which it is known whether they strike any step."""
 
 
 @dataclass(frozen=True)

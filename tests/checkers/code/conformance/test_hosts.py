@@ -7,6 +7,7 @@ from pathlib import Path
 
 import pytest
 
+from quorate.benchmarks.mistakes.planting import project_named
 from quorate.checkers.code.conformance import ConformanceVerdict, conform
 from quorate.checkers.code.conformance.crashes.stage import _unmet
 from quorate.checkers.code.conformance.result import CrashCoverage
@@ -131,6 +132,16 @@ def test_a_crash_frees_what_a_declared_host_owns_and_spares_the_others(tested, s
 def test_a_step_that_no_crash_struck_is_a_doubt(tested, options, doubt):
     _, found, _ = tested("TwoWrites", **options)
     assert doubt in kinds(found), found
+
+
+def test_a_sample_of_crashes_does_not_blame_the_right_hosts(quorate, monkeypatch):
+    """Half of the cases pair a step with the crash of the other host."""
+    shutil.copytree(project_named("saga"), ".", dirs_exist_ok=True)
+    monkeypatch.setenv("QUORATE_COUNTS", "crashes=4")
+    sample = "--stages", "crashes", "--workers", 1
+    ran = quorate("conform", "saga", "--against", "service-one-booking", *sample, "--json", "-")
+    assert ran.json["crashes_within_steps"] > 0
+    assert "uncrashed_host" not in kinds(ran.json)
 
 
 def test_a_crash_that_struck_in_another_instance_leaves_no_doubt():
