@@ -68,6 +68,7 @@ class Session:
 class Adapter:
     control = Control.SCHEDULED
     concurrent = True
+    trusted = {"gossip: peer != replica": "the caller picks the peer"}
 
     def start(self, parameters, flaws):
         return Session(parameters)

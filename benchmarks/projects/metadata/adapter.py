@@ -81,6 +81,7 @@ class Session:
 class Adapter:
     control = Control.SCHEDULED
     concurrent = True
+    plays = ("tick",)
     shared_steps = ("tick", "checkpoint")
 
     def start(self, parameters, flaws):

@@ -114,6 +114,7 @@ class Session:
 class Adapter:
     control = Control.SCHEDULED
     concurrent = True
+    trusted = {"poll: self.works(worker)": "only a running worker polls"}
     shared_steps = ("poll", "reap", "heartbeat")
 
     def start(self, parameters, flaws):

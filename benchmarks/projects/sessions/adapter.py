@@ -11,6 +11,7 @@ def as_row(row):
 
 class Adapter(System):
     concurrent = True
+    plays = ("tick",)
     shared_steps = ("tick", "sweep", "resync")
     network = Network()
 
