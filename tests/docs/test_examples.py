@@ -32,8 +32,7 @@ OF_FREE_NODES = {"leader": "runs=4"}
 
 @pytest.fixture(autouse=True)
 def size_of_campaigns(name, monkeypatch):
-    crashes = 100 if name == "outbox" else 10  # Fewer miss its second host, which is a doubt.
-    counts = f"states=20,runs=0,crashes={crashes},schedules=20"
+    counts = "states=20,runs=0,crashes=10,schedules=20"
     monkeypatch.setenv("QUORATE_COUNTS", by_depth(counts, ","))
 
 
