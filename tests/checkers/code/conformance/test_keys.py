@@ -358,9 +358,10 @@ def test_the_commands_name_the_declaration_and_save_and_replay_a_failure(
     (trace,) = folder.glob("quorate-traces/*.json")
     assert run("replay", str(trace), *against)[0] == 1
     shutil.copy(PROJECTS / "metadata" / "service.py", folder)
+    adapter.write_text(whole.replace("plays =", "unused ="))
     status, text = run("replay", str(trace), *against)
     assert (status, "the adapter has played tick() without the code" in text) == (3, True)
-    adapter.write_text(whole.replace("shared_steps =", 'plays = ("tick",)\n    shared_steps ='))
+    adapter.write_text(whole)
     assert run("replay", str(trace), *against)[0] == 0
     document = json.loads(trace.read_text())
     document["#meta"]["keys"]["steps"][0]["key"] = 7
