@@ -192,7 +192,7 @@ class CrashTester(CaseRunner):
     def _strike_with_each(self, planned: Sequence[OverlapCase], amount: Amount) -> None:
         """Go on with each crash that has struck nothing, as a sample may lack its host's steps."""
         tried = {case.kinds for case, _ in self._tried}
-        known = amount.progress.crashes
+        known = amount.progress.crashes  # It grows in place, so that later instances skip them.
         begun = {case.then[0].action for case, _ in self._tried}
         known |= _striking([(case, run) for case, x in self._tried for run in x.runs])
         for case in planned:

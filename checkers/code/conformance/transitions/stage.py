@@ -110,7 +110,7 @@ class TransitionSearch(Search):
         return bool(done.failures) and (tester.has_long_waits or self._has_timers(tester))
 
     def _has_timers(self, tester: TransitionTester) -> bool:
-        """The processes of a spec are steered, so they do not run by themselves."""
+        """True if the code does work as time passes. A spec's processes are steered, and do not."""
         adapter = self.work.adapter
         has_work = tester.done.timers or automatic_actions(adapter, tester.instance.ir)
         return bool(has_work) and can_pass_time(adapter) and not tester.instance.processes
